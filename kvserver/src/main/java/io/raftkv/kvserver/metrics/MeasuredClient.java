@@ -13,6 +13,9 @@ public interface MeasuredClient {
     /** Returns whether the server has sent the client to another server. It may repeat its commands there. */
     boolean isDismissed();
 
+    /** Returns whether the connection has ended, so that no reply can reach the client. */
+    boolean isClosed();
+
     /** Returns the selected database, as the engine numbers it. */
     int database();
 

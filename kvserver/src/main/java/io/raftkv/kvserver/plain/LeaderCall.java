@@ -70,7 +70,22 @@ abstract class LeaderCall extends RetriedCall {
         } else if (wasPaused && reply.connection().isClosing()) {
             giveUp(new RaftException.Busy("the client has left while its writes were paused", 0));
         } else {
-            link.send(work.get(), reply, this);
+            send(work.get());
+        }
+    }
+
+    /** Returns whether the client of a reply has disconnected. */
+    static boolean hasGone(Reply reply) {
+        MeasuredClient client = reply.connection().<@Nullable MeasuredClient>attachment();
+        return client != null && client.isClosed();
+    }
+
+    private void send(ShardWork next) {
+        if (next instanceof ShardWork.Wait && hasGone(reply)) {
+            // The command would take an element that has arrived since, and nobody would receive it.
+            giveUp(new RaftException.OutcomeUnknown("the client has left while it waited"));
+        } else {
+            link.send(next, reply, this);
         }
     }
 

@@ -42,12 +42,8 @@ public final class LeaderLink implements LeaderConnection.Sender {
         /** Executes reads at the replica of this server. If only the leader can serve them, {@code reply} receives an error. */
         void readAtReplica(int shard, ShardWork.Read work, Reply reply);
 
-        /**
-         * Executes a command when its keys have something for it.
-         *
-         * @return a task that ends the waiting, after which {@code reply} still receives a result
-         */
-        Runnable await(int shard, ShardWork.Wait work, Reply reply);
+        /** Executes a command when its keys have something for it. */
+        Waiter await(int shard, ShardWork.Wait work, Reply reply);
     }
 
     /** A leader that sends no reply for so long hangs, or is cut off. */
@@ -90,8 +86,8 @@ public final class LeaderLink implements LeaderConnection.Sender {
 
     private long callsWithoutRoom;
     private long lastWait;
-    /** Ends the commands that wait on this server, by their ids. */
-    private final Map<Long, Runnable> waitingHere = new HashMap<>();
+    /** The commands that wait on this server, by their ids. */
+    private final Map<Long, Waiter> waitingHere = new HashMap<>();
 
     LeaderLink(
             ShardTable table,
@@ -255,23 +251,26 @@ public final class LeaderLink implements LeaderConnection.Sender {
 
     private void waitHere(ShardWork.Wait work, Reply reply, Completion completion) {
         boolean[] hasEnded = {false};
-        Runnable end = local.await(shard, work, new ResultReply(reply, value -> {
+        Waiter waiter = local.await(shard, work, new ResultReply(reply, value -> {
             hasEnded[0] = true;
             waitingHere.remove(work.id());
             complete(value, null, completion);
         }));
         if (!hasEnded[0]) {
-            waitingHere.put(work.id(), end);
+            waitingHere.put(work.id(), waiter);
         }
     }
 
     /** Ends the waiting of a command, wherever it waits. Its completion still receives a result. */
-    void endWaiting(long id) {
-        Runnable here = waitingHere.get(id);
+    void endWaiting(long id, boolean hasClientGone) {
+        Waiter here = waitingHere.get(id);
         if (here != null) {
-            here.run();
+            here.end(hasClientGone);
         } else if (connection != null && connection.hasWaiting(id)) {
-            connection.send(this, new ShardWork.End(id), IGNORED);
+            if (hasClientGone) {
+                connection.send(this, new ShardWork.End(id, true), IGNORED); // An older leader knows only the next.
+            }
+            connection.send(this, new ShardWork.End(id, false), IGNORED);
         }
     }
 

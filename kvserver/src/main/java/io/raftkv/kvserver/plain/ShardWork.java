@@ -117,8 +117,8 @@ public interface ShardWork {
     /** Returns the arguments of a command, without those that mean the present state. */
     record Fix(Queued command) implements ShardWork {}
 
-    /** Ends the waiting of a command. */
-    record End(long id) implements ShardWork {}
+    /** See {@link Waiter#end}. */
+    record End(long id, boolean hasClientGone) implements ShardWork {}
 
     /**
      * Executes a command that all shards must execute, such as FLUSHALL or SCRIPT LOAD. It must not matter how often.
@@ -182,7 +182,7 @@ public interface ShardWork {
         } else if (this instanceof Fix fix) {
             out.text("FIX").commands(List.of(fix.command()));
         } else if (this instanceof End end) {
-            out.text("END").number(end.id());
+            out.text(end.hasClientGone() ? "LEFT" : "END").number(end.id());
         } else if (this instanceof ForAllShards part) {
             BitSet wanted = part.wanted();
             if (wanted == null) {
@@ -270,10 +270,10 @@ public interface ShardWork {
             case "FIX" -> {
                 return new Fix(in.blockingCommand());
             }
-            case "END" -> {
+            case "END", "LEFT" -> {
                 long id = in.number(Long.MAX_VALUE);
                 in.end();
-                return new End(id);
+                return new End(id, kind.equals("LEFT"));
             }
             default -> throw WorkReader.malformed();
         }

@@ -97,7 +97,7 @@ public final class WaitingCommand {
             return;
         }
         end = value;
-        link.endWaiting(id);
+        link.endWaiting(id, LeaderCall.hasGone(reply));
         if (attempt == null) {
             finish(value);
         } else if (isWrite && attempt.mayBeDone()) {

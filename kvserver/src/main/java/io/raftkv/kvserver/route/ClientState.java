@@ -9,6 +9,7 @@ import io.raftkv.kvserver.command.script.ScriptRights;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.metrics.LoopStatistics;
 import io.raftkv.kvserver.metrics.MeasuredClient;
+import io.raftkv.kvserver.plain.Waiter;
 import io.raftkv.kvserver.pubsub.PlainCache;
 import io.raftkv.kvserver.pubsub.Subscriptions;
 import io.raftkv.kvserver.pubsub.Subscriptions.Kind;
@@ -77,8 +78,8 @@ public final class ClientState implements MeasuredClient {
     @Nullable
     public PlainClient plain;
 
-    /** Ends the commands that wait for their keys for the clients of another server, by their ids. */
-    public final Map<Long, Runnable> waiting = new HashMap<>();
+    /** The commands that wait for their keys for the clients of another server, by their ids. */
+    public final Map<Long, Waiter> waiting = new HashMap<>();
 
     public final Subscriptions subscriptions;
     /** The keys of WATCH. */
@@ -332,6 +333,11 @@ public final class ClientState implements MeasuredClient {
         }
         current.heapBytes += bytes;
         allBytes.add(bytes);
+    }
+
+    @Override
+    public boolean isClosed() {
+        return isClosed;
     }
 
     @Override

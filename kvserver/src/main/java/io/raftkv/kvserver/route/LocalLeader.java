@@ -16,6 +16,7 @@ import io.raftkv.kvserver.plain.AcrossWork;
 import io.raftkv.kvserver.plain.FeedWork;
 import io.raftkv.kvserver.plain.LeaderLink;
 import io.raftkv.kvserver.plain.ShardWork;
+import io.raftkv.kvserver.plain.Waiter;
 import io.raftkv.kvserver.pubsub.PlainCache;
 import io.raftkv.kvserver.route.Writes.Turn;
 import io.raftkv.kvserver.shard.ShardGroup;
@@ -65,14 +66,14 @@ public final class LocalLeader implements LeaderLink.Leader {
     }
 
     @Override
-    public Runnable await(int shard, ShardWork.Wait work, Reply reply) {
+    public Waiter await(int shard, ShardWork.Wait work, Reply reply) {
         try {
             Delivery request = request(shard, work, reply);
             request.submit();
-            return request::endWaiting;
+            return request::endForwarded;
         } catch (CommandException e) {
             reply.send(e.reply());
-            return () -> {};
+            return hasClientGone -> {};
         }
     }
 

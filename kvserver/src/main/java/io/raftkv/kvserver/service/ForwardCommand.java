@@ -63,8 +63,8 @@ final class ForwardCommand implements CommandHandler {
             } else if (work instanceof ShardWork.End end) {
                 ClientState.of(connection)
                         .waiting
-                        .getOrDefault(end.id(), () -> {})
-                        .run();
+                        .getOrDefault(end.id(), hasClientGone -> {})
+                        .end(end.hasClientGone());
                 reply.ok();
             } else if (work instanceof ShardWork.Track track) {
                 track(connection, Integer.parseInt(shard), track.options());
@@ -174,7 +174,7 @@ final class ForwardCommand implements CommandHandler {
                 return true;
             }
         });
-        if (client.waiting.putIfAbsent(work.id(), request::endWaiting) != null) {
+        if (client.waiting.putIfAbsent(work.id(), request::endForwarded) != null) {
             throw new CommandException("ERR the id " + work.id() + " is in use");
         }
         reply.ok();

@@ -295,7 +295,8 @@ public final class KvHandler implements RespHandler {
         client.release();
         pause.drop(connection);
         client.order.close();
-        List.copyOf(client.waiting.values()).forEach(Runnable::run);
+        // The other server asks again for those of its clients that are still there.
+        List.copyOf(client.waiting.values()).forEach(waiter -> waiter.end(true));
         messages.disconnected(client);
     }
 }

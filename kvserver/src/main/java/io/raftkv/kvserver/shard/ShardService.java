@@ -246,7 +246,7 @@ public final class ShardService {
     /** Ends a command that waits for its keys, whose {@link BlockingCall#end()} was set. */
     public void endWaiting(Request request, BlockingCall call) {
         if (held.remove(request) || stopped.remove(request)) {
-            hold(request); // Which replies at once.
+            hold(request); // Which replies at once, unless an earlier request may have taken something.
         } else {
             blocked.end(request, call);
         }
@@ -543,7 +543,7 @@ public final class ShardService {
     /** Lets a request wait that was not executed. */
     private void hold(Request request) {
         BlockingCall call = request.task.blocking();
-        RespValue end = call == null ? null : call.end();
+        RespValue end = call == null || call.isRepeated() ? null : call.end();
         if (end != null) {
             request.replyWith(end);
         } else if (closed || isOverdue(request)) {

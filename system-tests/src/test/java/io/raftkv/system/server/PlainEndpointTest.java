@@ -17,6 +17,7 @@ import io.raftkv.system.harness.TestCluster;
 import io.raftkv.testkit.OwnThread;
 import io.raftkv.testkit.Patience;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -267,7 +268,7 @@ class PlainEndpointTest {
         }
     }
 
-    /** Workers at all servers wait while the leader stops. Each job goes to one of them, in the order of the list. */
+    /** Workers at all servers wait while the leader stops. Each job goes to one that is still there, in the order of the list. */
     @Test
     void workersWaitAtTheNextLeader() throws Exception {
         try (TestCluster cluster = FixedShards.cluster(folder, 3, 1).startAll();
@@ -275,17 +276,24 @@ class PlainEndpointTest {
             int leader = cluster.leader(routing, "x");
             HostPort one = cluster.plain((leader + 1) % 3);
             HostPort other = cluster.plain((leader + 2) % 3);
-            RespClient gone = connect(one);
             try (RespClient worker = connect(one);
                     RespClient mover = connect(other);
+                    RespClient own = connect(cluster.address((leader + 1) % 3));
                     RespClient client = connect(one)) {
                 CompletableFuture<RespValue> popped = worker.send("BLPOP", "a", "jobs", "0");
                 awaitBlocked(client, worker);
                 CompletableFuture<RespValue> moved = mover.send("BLMOVE", "jobs", "busy", "LEFT", "RIGHT", "20");
-                gone.send("BLPOP", "jobs", "0");
-                awaitBlocked(client, gone);
-                gone.close();
+                List<RespClient> leaving = new ArrayList<>();
+                for (int i = 0; i < 10; i++) {
+                    leaving.add(connect(one));
+                    leaving.get(i).send("BLPOP", "jobs", "0");
+                }
+                await().until(() -> blocked(client, "CLIENT LIST") == 2 + leaving.size());
+                leaving.subList(0, 5).forEach(RespClient::close);
                 cluster.stop(leader);
+                leaving.forEach(RespClient::close);
+                // Only this server is asked. The others would answer after the election.
+                await().pollDelay(Duration.ZERO).until(() -> blocked(own, "RKV.CLIENTS LIST") == 1);
                 assertThat(call(client, "RPUSH jobs 1 2 3")).isEqualTo(number(3));
                 List<RespValue> taken = List.of(Patience.get(popped).asList().get(1), Patience.get(moved));
                 assertThat(taken).containsExactlyInAnyOrder(text("1"), text("2"));
@@ -430,7 +438,14 @@ class PlainEndpointTest {
     }
 
     private static void awaitBlocked(RespClient client, RespClient waiting) {
-        await().until(() ->
-                waiting.inFlight() == 1 && call(client, "CLIENT LIST").asText().contains(" flags=b "));
+        await().until(() -> waiting.inFlight() == 1 && blocked(client, "CLIENT LIST") > 0);
+    }
+
+    private static long blocked(RespClient client, String listing) throws Exception {
+        return call(client, listing)
+                .asText()
+                .lines()
+                .filter(line -> line.contains(" flags=b "))
+                .count();
     }
 }

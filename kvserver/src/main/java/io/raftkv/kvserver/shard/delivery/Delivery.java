@@ -132,7 +132,11 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
     }
 
     /** Ends the waiting for the keys. The reply is null, unless the command is taking something just now. */
-    public void endWaiting() {
+    public void endForwarded(boolean hasClientGone) {
+        BlockingCall call = task.blocking();
+        if (call != null && hasClientGone) {
+            call.forgetEarlierRequests();
+        }
         endWaiting(BlockingCall.TIMED_OUT);
     }
 

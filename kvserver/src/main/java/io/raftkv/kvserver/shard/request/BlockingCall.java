@@ -44,7 +44,7 @@ public final class BlockingCall implements ShardRead {
 
     private boolean hasArrived;
     private long waitedMs;
-    private boolean isRepeated;
+    private volatile boolean isRepeated;
 
     /**
      * Whether the keys had nothing at some time since the command arrived. Without this, the command must not reply that its time is over: an
@@ -113,6 +113,11 @@ public final class BlockingCall implements ShardRead {
      */
     public boolean isRepeated() {
         return isRepeated;
+    }
+
+    /** Notes that no reply can reach the client. So the command may end without being executed. Threads: any. */
+    public void forgetEarlierRequests() {
+        isRepeated = false;
     }
 
     /** Notes that the shard has received the command. Only the first call counts. */
