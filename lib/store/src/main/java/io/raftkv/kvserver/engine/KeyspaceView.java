@@ -260,6 +260,20 @@ class KeyspaceView implements View {
 
     @Override
     public byte[] get(Key key, long from, long to) {
+        findPart(key, from, to);
+        byte[] part = new byte[Math.toIntExact(to - from)];
+        copyFound(from, part);
+        return part;
+    }
+
+    @Override
+    public void copy(Key key, long from, byte[] target) {
+        findPart(key, from, from + target.length);
+        copyFound(from, target);
+    }
+
+    /** Finds a string, and counts the copy of a part. The key may be absent if the part is empty. */
+    private void findPart(Key key, long from, long to) {
         steps.addCall(Math.max(0, to - from));
         boolean found = findToUse(key);
         if (found) {
@@ -268,14 +282,20 @@ class KeyspaceView implements View {
         if (from < 0 || to < from || to > (found ? foundStringLength() : 0)) {
             throw new IndexOutOfBoundsException("the string has no bytes [" + from + ", " + to + ")");
         }
-        if (!found) {
-            return new byte[0];
-        } else if (to - from > PIECE_BYTES) {
+        if (to - from > PIECE_BYTES) {
             steps.allocate(to - from);
         }
-        return StoredValue.hasTree(head)
-                ? longStrings.read(payloadNumber(0), from, to)
-                : Arrays.copyOfRange(array, payloadAt() + (int) from, payloadAt() + (int) to);
+    }
+
+    private void copyFound(long from, byte[] target) {
+        if (target.length == 0) {
+            return;
+        }
+        if (StoredValue.hasTree(head)) {
+            longStrings.copy(payloadNumber(0), from, target);
+        } else {
+            System.arraycopy(array, payloadAt() + (int) from, target, 0, target.length);
+        }
     }
 
     @Override

@@ -25,15 +25,26 @@ final class LongStrings {
     /** Returns the bytes {@code [from, to)}. */
     byte[] read(long root, long from, long to) {
         byte[] value = new byte[Math.toIntExact(to - from)];
+        copy(root, from, value);
+        return value;
+    }
+
+    /** Fills an array with the bytes that begin at {@code from}. */
+    void copy(long root, long from, byte[] target) {
+        long to = from + target.length;
+        int[] filled = {0};
         forEach(root, from, to, (piece, a, at, length) -> {
             long start = piece * PIECE_BYTES;
             int skipped = (int) Math.max(0, from - start);
             int copied = (int) Math.min(length, to - start) - skipped;
             if (copied > 0) {
-                System.arraycopy(a, at + skipped, value, (int) (start + skipped - from), copied);
+                int place = (int) (start + skipped - from);
+                Arrays.fill(target, filled[0], place, (byte) 0);
+                System.arraycopy(a, at + skipped, target, place, copied);
+                filled[0] = place + copied;
             }
         });
-        return value;
+        Arrays.fill(target, filled[0], target.length, (byte) 0);
     }
 
     /** Visits the stored pieces that contain some of the bytes {@code [from, to)}, in order. */

@@ -80,6 +80,11 @@ public interface View {
      */
     byte[] get(Key key, long from, long to);
 
+    /** Like {@link #get(Key, long, long)}, into an array that the caller uses again. Fills the whole array. */
+    default void copy(Key key, long from, byte[] target) {
+        System.arraycopy(get(key, from, from + target.length), 0, target, 0, target.length);
+    }
+
     /**
      * Returns the rows of a value, or null if the key is absent.
      *

@@ -40,36 +40,71 @@ enum BitOperation {
     /** @param piece returns a copy of the same part of each source */
     byte[] combine(int sources, IntFunction<byte[]> piece) {
         byte[] first = piece.apply(0);
-        byte[] others = new byte[first.length];
-        for (int source = 1; source < sources; source++) {
-            add(first, others, piece.apply(source));
+        if (this == NOT) {
+            return not(first);
+        } else if (this == ONE) {
+            return one(first, sources, piece);
+        } else if (sources == 1) {
+            return first;
         }
-        for (int i = 0; i < first.length; i++) {
-            first[i] = (byte)
-                    switch (this) {
-                        case AND, XOR -> first[i];
-                        case OR -> first[i] | others[i];
-                        case NOT -> ~first[i];
-                        case DIFF, ONE -> first[i] & ~others[i];
-                        case DIFF1 -> ~first[i] & others[i];
-                        case ANDOR -> first[i] & others[i];
-                    };
+        byte[] others = piece.apply(1);
+        for (int source = 2; source < sources; source++) {
+            add(others, piece.apply(source));
         }
-        return first;
+        return switch (this) {
+            case DIFF -> and(first, not(others));
+            case DIFF1 -> and(not(first), others);
+            case ANDOR -> and(first, others);
+            default -> add(first, others);
+        };
     }
 
-    /** Adds a source. For {@link #ONE}, {@code first} collects the bits of all sources, and {@code others} those that were seen twice. */
-    private void add(byte[] first, byte[] others, byte[] next) {
-        for (int i = 0; i < first.length; i++) {
-            switch (this) {
-                case AND -> first[i] &= next[i];
-                case XOR -> first[i] ^= next[i];
-                case ONE -> {
-                    others[i] |= (byte) (first[i] & next[i]);
-                    first[i] |= next[i];
-                }
-                default -> others[i] |= next[i];
-            }
+    private byte[] add(byte[] sum, byte[] next) {
+        return switch (this) {
+            case AND -> and(sum, next);
+            case XOR -> xor(sum, next);
+            default -> or(sum, next);
+        };
+    }
+
+    private static byte[] one(byte[] seen, int sources, IntFunction<byte[]> piece) {
+        byte[] seenTwice = new byte[seen.length];
+        for (int source = 1; source < sources; source++) {
+            byte[] next = piece.apply(source);
+            or(seenTwice, and(next.clone(), seen));
+            or(seen, next);
         }
+        return and(seen, not(seenTwice));
+    }
+
+    // These methods change their first array, and return it. The compiler gives a loop vector instructions only if it
+    // has no branch.
+
+    static byte[] not(byte[] bits) {
+        for (int i = 0; i < bits.length; i++) {
+            bits[i] = (byte) ~bits[i];
+        }
+        return bits;
+    }
+
+    private static byte[] and(byte[] bits, byte[] other) {
+        for (int i = 0; i < bits.length; i++) {
+            bits[i] &= other[i];
+        }
+        return bits;
+    }
+
+    private static byte[] or(byte[] bits, byte[] other) {
+        for (int i = 0; i < bits.length; i++) {
+            bits[i] |= other[i];
+        }
+        return bits;
+    }
+
+    private static byte[] xor(byte[] bits, byte[] other) {
+        for (int i = 0; i < bits.length; i++) {
+            bits[i] ^= other[i];
+        }
+        return bits;
     }
 }

@@ -201,6 +201,7 @@ public final class BitmapCommands {
     /** Returns a part of a string with zeros after its end. */
     static byte[] piece(View view, Key key, long from, int size) {
         long to = Math.min(from + size, view.length(key));
-        return to <= from ? new byte[size] : Arrays.copyOf(view.get(key, from, to), size);
+        byte[] present = to <= from ? new byte[size] : view.get(key, from, to);
+        return present.length == size ? present : Arrays.copyOf(present, size);
     }
 }

@@ -87,6 +87,19 @@ class BitmapCommandsTest {
     }
 
     @Test
+    void aGapAfterSetBitsHasZeros() {
+        byte[] ones = new byte[20_000];
+        Arrays.fill(ones, (byte) -1);
+        commands.run(bytes("set"), bytes("k"), ones);
+        run("setbit", "k", "400000", "1");
+        run("setbit", "k", "999999", "1");
+
+        assertThat(run("bitcount", "k")).isEqualTo(160_002);
+        assertThat(run("bitpos", "k", "0")).isEqualTo(160_000);
+        assertThat(run("bitpos", "k", "1", "20000")).isEqualTo(400_000);
+    }
+
+    @Test
     void gapsTakeNoMemory() {
         long before = commands.engine.heapBytes();
 
