@@ -50,6 +50,9 @@ final class HyperLogLog {
     /** 0.5 / ln(2) */
     private static final double ALPHA = 0.7213475204444817;
 
+    /** The highest bit of each byte. */
+    private static final long HIGHEST_BITS = 0x8080808080808080L;
+
     private static final long FACTOR = 0xc6a4a7935bd1e995L;
     private static final long SEED = 0xadc83b19L;
     private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
@@ -129,15 +132,28 @@ final class HyperLogLog {
     void merge(byte[] bytes) throws CommandException {
         if (isDense(bytes)) {
             isDense = true;
-            for (int i = 0, at = HEADER_BYTES; i < REGISTERS; at += 3) {
-                int four = bytes[at] & 0xff | (bytes[at + 1] & 0xff) << 8 | (bytes[at + 2] & 0xff) << 16;
-                for (int end = i + 4; i < end; i++, four >>>= REGISTER_BITS) {
-                    raise(i, four & REGISTER_MASK);
-                }
-            }
+            mergeDense(bytes);
         } else {
             mergeSparse(bytes);
         }
+    }
+
+    /** Merges eight registers at a time. They have six bytes, which are read as the end of a word. */
+    private void mergeDense(byte[] bytes) {
+        for (int i = 0, at = HEADER_BYTES - 2; i < REGISTERS; i += Long.BYTES, at += REGISTER_BITS) {
+            long other = spread((long) LONGS.get(bytes, at) >>> 2 * Byte.SIZE);
+            long own = (long) LONGS.get(registers, i);
+            long isOwnEnough = ((own | HIGHEST_BITS) - other) & HIGHEST_BITS;
+            long kept = isOwnEnough - (isOwnEnough >>> 7);
+            LONGS.set(registers, i, (own & kept) | (other & ~kept));
+        }
+    }
+
+    /** Moves each of eight registers into a byte of its own. */
+    private static long spread(long packed) {
+        long fours = (packed & 0xffffffL) | (packed >>> 24 << 32);
+        long twos = (fours & 0x00000fff00000fffL) | (fours & 0x00fff00000fff000L) << 4;
+        return (twos & 0x003f003f003f003fL) | (twos & 0x0fc00fc00fc00fc0L) << 2;
     }
 
     private void mergeSparse(byte[] bytes) throws CommandException {
@@ -237,10 +253,7 @@ final class HyperLogLog {
 
     /** Returns the estimated number of different elements. */
     long estimate() {
-        int[] counts = new int[REGISTER_MASK + 1];
-        for (byte value : registers) {
-            counts[value]++;
-        }
+        int[] counts = countValues();
         double all = REGISTERS;
         double sum = all * tau((all - counts[MAX_VALUE]) / all);
         for (int value = MAX_VALUE - 1; value > 0; value--) {
@@ -248,6 +261,27 @@ final class HyperLogLog {
         }
         sum += all * sigma(counts[0] / all);
         return Math.round(ALPHA * all * all / sum);
+    }
+
+    /** Returns the number of registers with each value. */
+    private int[] countValues() {
+        // An increment waits for the previous one of its counter. So each byte of a word has counters of its own.
+        int[] ofBytes = new int[Long.BYTES << REGISTER_BITS];
+        int[] counts = new int[REGISTER_MASK + 1];
+        for (int at = 0; at < REGISTERS; at += Long.BYTES) {
+            long eight = (long) LONGS.get(registers, at);
+            if (eight == 0) {
+                counts[0] += Long.BYTES;
+                continue;
+            }
+            for (int i = 0; i < Long.BYTES; i++) {
+                ofBytes[i << REGISTER_BITS | (int) (eight >>> i * Byte.SIZE) & REGISTER_MASK]++;
+            }
+        }
+        for (int i = 0; i < ofBytes.length; i++) {
+            counts[i & REGISTER_MASK] += ofBytes[i];
+        }
+        return counts;
     }
 
     /** The function σ of the paper, which corrects the estimate for registers that are 0. */

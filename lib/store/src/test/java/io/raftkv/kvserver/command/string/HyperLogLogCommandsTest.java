@@ -4,7 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.kvserver.apply.CommandRunner;
 import io.raftkv.resp.RespValue;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
+import java.util.Random;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
@@ -58,6 +62,31 @@ class HyperLogLogCommandsTest {
         assertThat(state("a")).containsExactly(1_411L, 2_604L, 2196787606L);
         assertThat(commands.run("pfmerge", "a", "large")).isEqualTo(RespValue.ok());
         assertThat(state("a")).containsExactly(301_169L, 12_304L, 2343878500L);
+    }
+
+    @Test
+    void mergesDenseRegistersOfAnyValue() {
+        Random random = new Random(1);
+        BitSet[] registers = new BitSet[2];
+        for (int i = 0; i < registers.length; i++) {
+            byte[] bytes = new byte[12_288];
+            random.nextBytes(bytes);
+            registers[i] = BitSet.valueOf(bytes);
+            String header = "HYLL" + "\0".repeat(11) + "\u0080";
+            commands.run("set", "k" + i, header + new String(bytes, StandardCharsets.ISO_8859_1));
+        }
+
+        commands.run("pfmerge", "k0", "k1");
+
+        byte[] bytes = ((RespValue.Bulk) commands.run("get", "k0")).bytes();
+        BitSet merged = BitSet.valueOf(Arrays.copyOfRange(bytes, 16, bytes.length));
+        for (int i = 0; i < 16_384; i++) {
+            assertThat(register(merged, i)).isEqualTo(Math.max(register(registers[0], i), register(registers[1], i)));
+        }
+    }
+
+    private static int register(BitSet registers, int i) {
+        return registers.get(6 * i, 6 * i + 6).stream().map(bit -> 1 << bit).sum();
     }
 
     /** Redis writes the estimate into the string. A later element must make it invalid. */
