@@ -44,6 +44,11 @@ class KeyspaceView implements View {
     private int length;
     long head;
 
+    /** The key of that value, if {@link #find} has found it in this command, and the changes of the database until then. */
+    private @Nullable Key foundKey;
+
+    private int foundAtChanges;
+
     KeyspaceView(Pages pages) {
         this(pages, new KeyPaths(pages));
     }
@@ -62,6 +67,7 @@ class KeyspaceView implements View {
         logTimeMs = newLogTimeMs;
         aheadOfLog = false;
         used = null;
+        foundKey = null;
         steps.begin(maxSteps);
     }
 
@@ -70,12 +76,18 @@ class KeyspaceView implements View {
         return aheadOfLog;
     }
 
-    /** Finds a key, whether or not it has expired. */
+    /** Finds a key, whether or not it has expired. Most reads ask several times: for the size, the type and the value. */
+    @SuppressWarnings("ReferenceEquality") // An equal key is only searched again.
     boolean find(Key key) {
+        if (key == foundKey && foundAtChanges == database.changes) {
+            return true;
+        }
         if (!keys.find(database.keys, key, paths)) {
             return false;
         }
         enter(keys);
+        foundKey = key;
+        foundAtChanges = database.changes;
         return true;
     }
 
@@ -91,6 +103,7 @@ class KeyspaceView implements View {
     }
 
     final void enter(byte[] newArray, int newAt, int newLength) {
+        foundKey = null;
         array = newArray;
         at = newAt;
         length = newLength;

@@ -1,7 +1,5 @@
 package io.raftkv.kvserver.engine;
 
-import java.util.Arrays;
-
 /**
  * Searches a key in the pages on the way from the root to a leaf.
  *
@@ -169,7 +167,12 @@ final class PageSearch {
                 return Long.compareUnsigned(part, other);
             }
         }
-        return at == end && i == restEnd ? 0 : Arrays.compareUnsigned(a, at, end, rest, i, restEnd);
+        for (; at < end && i < restEnd; at++, i++) {
+            if (a[at] != rest[i]) {
+                return Byte.compareUnsigned(a[at], rest[i]);
+            }
+        }
+        return presentLength - length;
     }
 
     private int estimate(int count) {
