@@ -23,6 +23,11 @@ final class RespEncoder {
     private static final int FIRST_HEAP_BYTES = 64;
     // From this size on, a separate buffer is cheaper than a copy.
     private static final int LARGE_BULK_BYTES = 16 * 1024;
+    // A write into a buffer costs as much as several copies into an array. So the short items of an aggregate are
+    // gathered first.
+    private static final int GATHERED_BYTES_PER_ITEM = 32;
+    private static final int MOST_GATHERED_ITEMS = 64;
+    private static final byte[] NO_BYTES = {};
 
     /** Begins {@link RespValue.Pairs} in the result of {@link #toBytes}. */
     static final char PAIRS = 'P';
@@ -39,6 +44,11 @@ final class RespEncoder {
     private final Consumer<ByteBuf> sink;
     private final byte[] digits = new byte[24];
     private @Nullable ByteBuf buffer;
+
+    /** Empty outside of an aggregate. Its first {@link #gatheredBytes} follow those of the buffer. */
+    private byte[] gathered = NO_BYTES;
+
+    private int gatheredBytes;
     private int protocol = 2;
     /** Whether a reader distinguishes all types, see {@link #toBytes}. */
     private boolean isExact;
@@ -131,9 +141,17 @@ final class RespEncoder {
 
     void bulk(byte[] bytes) {
         number('$', bytes.length);
+        if (bytes.length + CRLF.length <= gathered.length - gatheredBytes) {
+            System.arraycopy(bytes, 0, gathered, gatheredBytes, bytes.length);
+            gatheredBytes += bytes.length;
+            gathered[gatheredBytes++] = '\r';
+            gathered[gatheredBytes++] = '\n';
+            return;
+        }
         if (bytes.length < LARGE_BULK_BYTES) {
             out().writeBytes(bytes);
         } else {
+            writeGathered();
             drain();
             sink.accept(Unpooled.wrappedBuffer(bytes));
         }
@@ -268,9 +286,22 @@ final class RespEncoder {
     }
 
     private void aggregate(char type, int size, List<RespValue> items) {
-        number(type, size);
-        for (RespValue item : items) {
-            value(item);
+        byte[] outer = gathered;
+        int room = GATHERED_BYTES_PER_ITEM * Math.min(items.size(), MOST_GATHERED_ITEMS);
+        if (room > outer.length) {
+            writeGathered();
+            gathered = new byte[room];
+        }
+        try {
+            number(type, size);
+            for (int i = 0; i < items.size(); i++) {
+                value(items.get(i));
+            }
+        } finally {
+            if (room > outer.length) {
+                writeGathered();
+                gathered = outer;
+            }
         }
     }
 
@@ -286,6 +317,10 @@ final class RespEncoder {
      * bounds checks.
      */
     private void number(char type, long value) {
+        if (value >= 0 && value < 100 && gathered.length - gatheredBytes >= "$99\r\n".length()) {
+            gatherSmall(type, (int) value);
+            return;
+        }
         int at = digits.length;
         digits[--at] = '\n';
         digits[--at] = '\r';
@@ -298,10 +333,42 @@ final class RespEncoder {
             digits[--at] = '-';
         }
         digits[--at] = (byte) type;
-        out().writeBytes(digits, at, digits.length - at);
+        int length = digits.length - at;
+        if (length <= gathered.length - gatheredBytes) {
+            System.arraycopy(digits, at, gathered, gatheredBytes, length);
+            gatheredBytes += length;
+        } else {
+            out().writeBytes(digits, at, length);
+        }
     }
 
+    private void gatherSmall(char type, int value) {
+        byte[] to = gathered;
+        int at = gatheredBytes;
+        to[at++] = (byte) type;
+        if (value >= 10) {
+            to[at++] = (byte) ('0' + value / 10);
+        }
+        to[at++] = (byte) ('0' + value % 10);
+        to[at++] = '\r';
+        to[at++] = '\n';
+        gatheredBytes = at;
+    }
+
+    private void writeGathered() {
+        if (gatheredBytes > 0) {
+            buffer().writeBytes(gathered, 0, gatheredBytes);
+            gatheredBytes = 0;
+        }
+    }
+
+    /** Returns the buffer, which has all earlier bytes. */
     private ByteBuf out() {
+        writeGathered();
+        return buffer();
+    }
+
+    private ByteBuf buffer() {
         ByteBuf out = buffer;
         if (out != null && out.readableBytes() >= FULL_BYTES) {
             drain();

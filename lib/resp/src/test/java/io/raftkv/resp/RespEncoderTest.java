@@ -13,6 +13,7 @@ import io.netty.buffer.UnpooledByteBufAllocator;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -78,6 +79,29 @@ class RespEncoderTest {
         assertThat(parts).hasSize(3);
         assertThat(parts.get(1).array()).isSameAs(large);
         parts.forEach(ByteBuf::release);
+    }
+
+    @Test
+    void keepsTheOrderOfShortAndLongItems() {
+        Random random = new Random(9);
+        int[] lengths = {0, 1, 9, 10, 29, 30, 99, 100, 2_040, 2_048, 20_000};
+        for (int size = 0; size < 100; size++) {
+            List<RespValue> items = new ArrayList<>();
+            StringBuilder expected = new StringBuilder("*" + size + "\r\n");
+            for (int i = 0; i < size; i++) {
+                RespValue bulk = RespValue.bulk("x".repeat(lengths[random.nextInt(lengths.length)]));
+                List<RespValue> kinds = List.of(bulk, integer(random.nextInt(220) - 20), RespValue.nil());
+                RespValue item = kinds.get(random.nextInt(kinds.size()));
+                int copies = random.nextInt(10) == 0 ? random.nextInt(10) : -1;
+                items.add(copies < 0 ? item : array(Collections.nCopies(copies, item)));
+                expected.append(
+                        copies < 0
+                                ? encode(2, item)
+                                : "*" + copies + "\r\n" + encode(2, item).repeat(copies));
+            }
+
+            assertThat(encode(2, array(items), integer(1))).isEqualTo(expected + ":1\r\n");
+        }
     }
 
     @Test
