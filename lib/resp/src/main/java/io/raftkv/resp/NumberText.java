@@ -43,7 +43,7 @@ public final class NumberText {
         int first = last + digits.length() - 1;
         String sign = value < 0 ? "-" : "";
         if (last >= 0 ? last < 8 : last > -7 || Math.abs(first) < 4) {
-            return sign + BigDecimal.valueOf(number.digits(), -last).toPlainString();
+            return sign + plain(digits, last);
         }
         return sign
                 + digits.charAt(0)
@@ -51,6 +51,17 @@ public final class NumberText {
                 + digits.substring(1)
                 + (first < 0 ? "e" : "e+")
                 + first;
+    }
+
+    /** Returns {@code digits * 10^exponent} without an exponent. */
+    private static String plain(String digits, int exponent) {
+        int point = digits.length() + exponent;
+        if (exponent >= 0) {
+            return digits + "0".repeat(exponent);
+        } else if (point <= 0) {
+            return "0." + "0".repeat(-point) + digits;
+        }
+        return digits.substring(0, point) + '.' + digits.substring(point);
     }
 
     /** Returns a number with up to 17 digits, as the format {@code %.17g} of C. */

@@ -87,8 +87,10 @@ record ShortDigits(long digits, int exponent) {
         long integer = upper >>> bits;
         long one = 1L << bits;
         long rest = upper & one - 1;
-        int place = 9;
-        for (long unit = 1_000_000_000; unit > 0; unit /= 10, place--) {
+        // If the fraction alone is too much to drop, no digit of the integer part can be dropped.
+        boolean mayDropFraction = Long.compareUnsigned(rest, width) <= 0;
+        int place = mayDropFraction ? 9 : -1;
+        for (long unit = 1_000_000_000; place >= 0; unit /= 10, place--) {
             long dropped = (integer % unit << bits) + rest;
             if (Long.compareUnsigned(dropped, width) <= 0) {
                 return new ShortDigits(integer / unit - excess(dropped, width, unit << bits, distance), power + place);
