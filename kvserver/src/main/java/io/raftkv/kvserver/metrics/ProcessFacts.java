@@ -14,6 +14,10 @@ import java.time.Duration;
 public final class ProcessFacts {
     private static final double TICKS_PER_SECOND = 100;
     private static final int PAGE_BYTES = 4096;
+    private static final long MACHINE_BYTES = readMachineBytes();
+
+    /** The CPU time of this process, outside of the kernel and in it. */
+    public record CpuTime(double userSeconds, double systemSeconds) {}
 
     private ProcessFacts() {}
 
@@ -33,6 +37,10 @@ public final class ProcessFacts {
 
     /** Returns the memory of this machine in bytes. */
     public static long machineBytes() {
+        return MACHINE_BYTES;
+    }
+
+    private static long readMachineBytes() {
         return read("meminfo")
                 .lines()
                 .filter(line -> line.startsWith("MemTotal:"))
@@ -41,16 +49,16 @@ public final class ProcessFacts {
                 .orElse(0);
     }
 
-    /** Returns the CPU time in the kernel in seconds. */
-    public static double systemSeconds() {
+    /** Returns the CPU time of this process. On other systems than Linux, all of it counts as outside of the kernel. */
+    public static CpuTime cpuTime() {
+        String stat = read("self/stat");
         // The name of the program stands in brackets, and may contain blanks.
-        String[] fields = read("self/stat").replaceFirst("(?s)^.*\\) ", "").split(" ");
-        return fields.length < 13 ? 0 : Long.parseLong(fields[12]) / TICKS_PER_SECOND;
-    }
-
-    /** Returns the CPU time outside of the kernel in seconds. */
-    public static double userSeconds() {
-        Duration all = ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO);
-        return Math.max(0, all.toMillis() / 1e3 - systemSeconds());
+        String[] fields = stat.substring(stat.lastIndexOf(')') + 1).strip().split(" ", 14);
+        if (fields.length < 14) {
+            Duration all = ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO);
+            return new CpuTime(all.toMillis() / 1e3, 0);
+        }
+        return new CpuTime(
+                Long.parseLong(fields[11]) / TICKS_PER_SECOND, Long.parseLong(fields[12]) / TICKS_PER_SECOND);
     }
 }

@@ -20,6 +20,7 @@ import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.ledger.Ledger;
 import io.raftkv.raft.GroupStatus;
 import io.raftkv.resp.CommandHandler;
+import io.raftkv.resp.NumberText;
 import io.raftkv.resp.RedisVersion;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
@@ -89,8 +90,7 @@ final class InfoCommand implements CommandHandler {
         add("Stats", text -> totals.forEach(text::line));
         add("Stats", this::stats);
         add("Replication", this::replication);
-        add("CPU", text -> text.line("used_cpu_sys", decimals(ProcessFacts.systemSeconds(), 6))
-                .line("used_cpu_user", decimals(ProcessFacts.userSeconds(), 6)));
+        add("CPU", InfoCommand::cpu);
         add("Modules", text -> {});
         add("Commandstats", this::commands);
         add(
@@ -202,6 +202,12 @@ final class InfoCommand implements CommandHandler {
                 .line("ledger_free", ledger.freeBytes())
                 .line("ledger_capacity", ledger.capacity());
         ledger.usedByName().forEach((name, bytes) -> text.line("mem_account_" + name.replace('-', '_'), bytes));
+    }
+
+    private static void cpu(Text text) {
+        ProcessFacts.CpuTime time = ProcessFacts.cpuTime();
+        text.line("used_cpu_sys", decimals(time.systemSeconds(), 6))
+                .line("used_cpu_user", decimals(time.userSeconds(), 6));
     }
 
     private void disk(Text text) {
@@ -344,7 +350,7 @@ final class InfoCommand implements CommandHandler {
     }
 
     private static String decimals(double value, int places) {
-        return String.format(Locale.ROOT, "%." + places + "f", value);
+        return NumberText.fixed(value, places);
     }
 
     /** Builds the reply line by line. */
