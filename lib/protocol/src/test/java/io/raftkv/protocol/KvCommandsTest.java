@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.testkit.GeneratedPage;
+import io.raftkv.testkit.Project;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -63,6 +66,27 @@ class KvCommandsTest {
         assertThat(KvCommands.whyNotShared(args("HELLO"))).isNull();
         assertThat(KvCommands.whyNotShared(args("CLIENT"))).isNull();
         assertThat(KvCommands.whyNotShared(args("something.new"))).isNull();
+    }
+
+    @Test
+    void eachCommandOnDataHasARowInTheBenchmark() throws IOException {
+        List<String> measured = Files.readAllLines(Project.ROOT.resolve("bench/commands.txt")).stream()
+                .map(line -> line.split(" ")[0].toLowerCase(Locale.ROOT))
+                .toList();
+        List<String> onData = KvCommands.all().stream()
+                .filter(row ->
+                        row.categories().contains("@read") || row.categories().contains("@write"))
+                .map(CommandSpec::name)
+                .filter(name -> !name.startsWith("rkv.")) // No other server has them.
+                .filter(name -> !name.equals("clusterscan")) // A single Valkey refuses it.
+                .filter(name -> !name.equals("lolwut")) // It reads no data.
+                .toList();
+
+        assertThat(onData).contains("get", "xadd");
+        assertThat(onData)
+                .filteredOn(name -> !measured.contains(name))
+                .as("commands without a row in bench/commands.txt")
+                .isEmpty();
     }
 
     @Test
