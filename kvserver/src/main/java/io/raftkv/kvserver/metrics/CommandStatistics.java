@@ -8,6 +8,7 @@ import io.raftkv.resp.CommandObserver;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.CommandTable;
 import io.raftkv.resp.RespConnection;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -53,6 +54,9 @@ public final class CommandStatistics {
     /** By the name of the command. Both ports use the same ones. */
     private final Map<String, CommandMeter> meters = new HashMap<>();
 
+    /** Those of the meters whose commands are not internal. */
+    private final List<CommandMeter> ofClients = new ArrayList<>();
+
     private final Map<EventLoop, LoopStatistics> loops = new ConcurrentHashMap<>();
     private final Map<String, LongAdder> errors = new ConcurrentHashMap<>();
     private final LongAdder allErrors = new LongAdder();
@@ -80,7 +84,13 @@ public final class CommandStatistics {
     }
 
     private CommandObserver meter(CommandSpec command) {
-        return meters.computeIfAbsent(command.name(), name -> new CommandMeter(command, meters.size(), this));
+        return meters.computeIfAbsent(command.name(), name -> {
+            CommandMeter meter = new CommandMeter(command, meters.size(), this);
+            if (!command.flags().contains("internal")) {
+                ofClients.add(meter);
+            }
+            return meter;
+        });
     }
 
     /** Returns the counters for the connections of an event loop. */
@@ -195,13 +205,13 @@ public final class CommandStatistics {
     /** Returns the number of executed commands, without those of other servers. */
     public long executed() {
         long sum = 0;
-        for (CommandMeter meter : meters.values()) {
-            if (!meter.command().flags().contains("internal")) {
-                sum += meter.callsInside();
-                for (LoopStatistics loop : loops.values()) {
-                    CommandTimes times = loop.find(meter.number());
-                    sum += times == null ? 0 : times.calls();
-                }
+        for (CommandMeter meter : ofClients) {
+            sum += meter.callsInside();
+        }
+        for (LoopStatistics loop : loops.values()) {
+            for (CommandMeter meter : ofClients) {
+                CommandTimes times = loop.find(meter.number());
+                sum += times == null ? 0 : times.calls();
             }
         }
         return sum;
