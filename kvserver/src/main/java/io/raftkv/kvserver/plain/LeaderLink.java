@@ -6,6 +6,7 @@ import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.pubsub.PlainCache;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.ErrorCode;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.Moved;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.RaftException;
@@ -114,6 +115,11 @@ public final class LeaderLink implements LeaderConnection.Sender {
         if (cache != null) {
             cache.invalidate(null);
         }
+    }
+
+    /** Returns whether writes may be tried as reads. The leader notes for a cache only what the log reads. */
+    boolean mayTry() {
+        return cache == null && Feature.TRIED_WRITES.isIn(table.state().level());
     }
 
     /** Returns whether this server leads the shard. */

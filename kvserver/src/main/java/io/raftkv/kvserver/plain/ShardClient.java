@@ -10,6 +10,7 @@ import io.raftkv.kvserver.pubsub.PlainCache;
 import io.raftkv.kvserver.shard.SessionToken;
 import io.raftkv.kvserver.shard.delivery.PipelineOrder;
 import io.raftkv.kvserver.shard.request.ShardRead;
+import io.raftkv.kvserver.shard.request.TriedWrite;
 import io.raftkv.raft.transport.netty.NettyLoop;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
@@ -32,6 +33,7 @@ public final class ShardClient {
     private final NettyLoop loop;
     private final LeaderLink link;
     private final Sessions sessions;
+    private final TryOdds odds;
     /** The reads that wait for the leader. */
     private int reads;
 
@@ -41,10 +43,11 @@ public final class ShardClient {
     }
 
     ShardClient(LeaderLink link, EventLoop loop) {
-        this(new NettyLoop(loop), link, new Sessions(new NettyLoop(loop)));
+        this(new NettyLoop(loop), link, new Sessions(new NettyLoop(loop)), new TryOdds());
     }
 
-    private ShardClient(NettyLoop loop, LeaderLink link, Sessions sessions) {
+    private ShardClient(NettyLoop loop, LeaderLink link, Sessions sessions, TryOdds odds) {
+        this.odds = odds;
         this.loop = loop;
         this.link = link;
         this.sessions = sessions;
@@ -52,7 +55,7 @@ public final class ShardClient {
 
     /** Returns the access of a client with a cache to the same shard. It uses the same sessions, and a connection of its own. */
     ShardClient forCache(PlainCache cache) {
-        return new ShardClient(loop, link.forCache(cache), sessions);
+        return new ShardClient(loop, link.forCache(cache), sessions, odds);
     }
 
     boolean isLedHere() {
@@ -121,12 +124,41 @@ public final class ShardClient {
 
     /** Executes commands in their order. The parameters are those of {@link #read}. */
     public void write(List<Queued> commands, Reply reply, Consumer<RespValue> result) {
-        once((session, sequence) -> new ShardWork.Write(session, sequence, commands), reply, result);
+        tryFirst(
+                List.of(),
+                commands,
+                (session, sequence) -> new ShardWork.Write(session, sequence, commands),
+                reply,
+                result);
     }
 
     /** Executes a transaction. The result is null if a watched key has changed. */
     public void execute(List<Watched> watched, List<Queued> commands, Reply reply, Consumer<RespValue> result) {
-        once((session, sequence) -> new ShardWork.Exec(session, sequence, watched, commands), reply, result);
+        tryFirst(
+                watched,
+                commands,
+                (session, sequence) -> new ShardWork.Exec(session, sequence, watched, commands),
+                reply,
+                result);
+    }
+
+    /** Executes writes as a read if they are likely to change nothing, and otherwise once. */
+    private void tryFirst(
+            List<Watched> watched, List<Queued> commands, NumberedWork work, Reply reply, Consumer<RespValue> result) {
+        int kind = link.mayTry() ? odds.choose(commands) : TryOdds.NO_TRY;
+        if (kind == TryOdds.NO_TRY) {
+            once(work, reply, result);
+            return;
+        }
+        look(new ShardWork.Try(smallReplyBytes(), watched, commands), reply, value -> {
+            boolean needsLog = value.equals(TriedWrite.NEEDS_LOG);
+            odds.note(kind, !needsLog);
+            if (needsLog) {
+                once(work, reply, result);
+            } else {
+                result.accept(value);
+            }
+        });
     }
 
     /**

@@ -24,11 +24,13 @@ import org.jspecify.annotations.Nullable;
  * READ bytes command*                        reads one database, if the reply has at most so many bytes
  * WRITE session sequence command*            executes commands in their order
  * EXEC session sequence count watched* command*   executes a transaction
+ * TRY bytes count watched* command*          executes writes as a read, if they change nothing
  * ONCE session sequence acked command        executes a write of a cluster client, see ForeignWrites
  * ADMIT session                              creates a session with this number, unless it exists
  * FIX command                                replaces arguments that mean the present state, before a command waits
  * WAIT id session sequence repeated waited ms command   executes a command as soon as its keys have something for it
  * END id                                     ends the waiting
+ * LEFT id                                    the same, for a client that has gone
  * ALL argument*                              executes the part of one shard of a command for all shards
  * EVERY slots argument*                      the same, with the slots that the shard serves
  * COUNT                                      counts the keys of all databases
@@ -76,6 +78,9 @@ public interface ShardWork {
 
     /** Executes commands once, see {@link io.raftkv.kvserver.apply.CommandEncoder#pipelineOnce}. */
     record Write(SessionToken session, long sequence, List<Queued> commands) implements ShardWork {}
+
+    /** See {@link io.raftkv.kvserver.shard.request.TriedWrite}. It has no session, because it has no effect. */
+    record Try(long mostBytes, List<Watched> watched, List<Queued> commands) implements ShardWork {}
 
     /** Executes a write in database 0 once. The result is its reply, not an array. */
     record Once(SessionToken session, long sequence, long ackedBelow, Queued command) implements ShardWork {}
@@ -163,6 +168,9 @@ public interface ShardWork {
             out.text("READ").number(read.mostBytes()).commands(read.commands());
         } else if (this instanceof Write write) {
             out.text("WRITE").session(write.session(), write.sequence()).commands(write.commands());
+        } else if (this instanceof Try tried) {
+            out.text("TRY").number(tried.mostBytes()).watched(tried.watched());
+            out.commands(tried.commands());
         } else if (this instanceof Once once) {
             out.text("ONCE")
                     .session(once.session(), once.sequence())
@@ -251,6 +259,9 @@ public interface ShardWork {
             }
             case "READ" -> {
                 return new Read(in.number(Long.MAX_VALUE), in.commands());
+            }
+            case "TRY" -> {
+                return new Try(in.number(Read.SMALL_BYTES), in.watched(false), in.commands());
             }
             case "WRITE" -> {
                 return new Write(in.session(), in.number(Long.MAX_VALUE), in.commands());

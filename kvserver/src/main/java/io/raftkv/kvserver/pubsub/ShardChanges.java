@@ -132,6 +132,11 @@ final class ShardChanges implements CommandLog.Observer {
                 scripts.counted(counts);
             }
         }
+
+        @Override
+        public CommandLog.ScriptListener forTries() {
+            return scripts;
+        }
     }
 
     /** A client may have subscribed a moment ago, on another loop. So no event tells the shard, but each entry asks. */

@@ -17,6 +17,7 @@ import io.raftkv.kvserver.pubsub.ChangeNotifier;
 import io.raftkv.kvserver.pubsub.TrackedClient;
 import io.raftkv.kvserver.shard.ShardDirectory;
 import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.kvserver.shard.delivery.ShardWrite;
 import io.raftkv.kvserver.shard.request.BlockingCall;
 import io.raftkv.kvserver.shard.request.ShardRead;
 import io.raftkv.kvserver.shard.request.ShardTask;
@@ -47,10 +48,12 @@ public final class ClusterRoute implements Route {
     private final ChangeNotifier notifier;
     private final PubSubCommands messages;
     private final ReplicaReads replicas;
+    private final ClusterTries tries;
 
     /** @param plain has the connections to the leaders */
     public ClusterRoute(LocalShards shards, CommandStatistics statistics, ClientMessages messages, PlainRoute plain) {
         this.replicas = new ReplicaReads(shards, plain::shardsOf);
+        this.tries = new ClusterTries(shards);
         this.shards = shards;
         this.table = shards.table;
         this.limits = shards.limits;
@@ -90,7 +93,8 @@ public final class ClusterRoute implements Route {
                 return;
             }
             int slot = keys.length == 0 ? table.ledSlot() : keys[0].hashSlot();
-            shards.writeInOrder(shards.writes.command(command, args, slot, keys, null), reply);
+            ShardWrite write = shards.writes.command(command, args, slot, keys, null);
+            tries.command(client, new Queued(0, command, args), write, reply);
         } else {
             ShardRead read =
                     new DataRead(command, new Args(args, level).withKey(command.firstKey(args), keys[0]), statistics);
@@ -181,7 +185,10 @@ public final class ClusterRoute implements Route {
             result.send(RespValue.nullArray());
             return;
         }
-        shards.writeInOrder(
+        tries.transaction(
+                client,
+                watched,
+                commands,
                 shards.writes.transaction(shard, slot, watched, commands, null),
                 watched.isEmpty()
                         ? null

@@ -103,6 +103,11 @@ public final class LocalLeader implements LeaderLink.Leader {
             } else if (work instanceof ShardWork.Write write) {
                 Turn turn = new Turn(write.session(), write.sequence());
                 shards.write(shards.writes.pipeline(shard, slotOf(write.commands()), write.commands(), turn), reply);
+            } else if (work instanceof ShardWork.Try tried) {
+                List<Queued> commands = tried.commands();
+                shards.submit(
+                        shards.writes.tried(shard, slotOf(commands), tried.watched(), commands, tried.mostBytes()),
+                        reply);
             } else if (work instanceof AcrossWork ofClusterKeys) {
                 across.execute(shard, ofClusterKeys, cache, reply);
             } else if (work instanceof FeedWork ofFeed) {

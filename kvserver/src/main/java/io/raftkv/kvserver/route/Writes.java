@@ -19,6 +19,7 @@ import io.raftkv.kvserver.shard.delivery.ShardWrite;
 import io.raftkv.kvserver.shard.delivery.ShardWrite.Encoder;
 import io.raftkv.kvserver.shard.request.KeyUse;
 import io.raftkv.kvserver.shard.request.ShardTask;
+import io.raftkv.kvserver.shard.request.TriedWrite;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.session.SessionCommand;
 import java.util.LinkedHashSet;
@@ -107,6 +108,21 @@ public final class Writes {
                         level, isInOneDatabase(), versions(shard, watched), commands, limits, session, turn.sequence);
         Key[] keys = turn != null || size.isLarge() ? ShardWrite.NO_KEYS : keysOf(watched, commands);
         return new ShardWrite(shard, slot, keys, size, needsMemory(commands), null, encoder);
+    }
+
+    /**
+     * Returns the try of some writes. It must end before they get a number in a session: the repetition of a write that was executed could look
+     * like one that changes nothing.
+     *
+     * @param shard as in {@link ShardTask}
+     */
+    ShardTask tried(int shard, int slot, List<Watched> watched, List<Queued> commands, long maxReplyBytes)
+            throws CommandException {
+        List<Watched> versions = watched.isEmpty() ? watched : versions(shard, watched);
+        TriedWrite tried = new TriedWrite(versions, commands, levelOf(commands), maxReplyBytes);
+        return ShardTask.readShard(
+                        slot, commands.isEmpty() ? 0 : commands.get(0).database(), tried)
+                .inShard(shard);
     }
 
     /** Returns a part of a transaction across shards. */

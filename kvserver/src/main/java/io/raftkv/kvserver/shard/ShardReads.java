@@ -5,6 +5,7 @@ import io.raftkv.kvserver.engine.TooManyStepsException;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.shard.request.Request;
 import io.raftkv.kvserver.shard.request.ShardRead;
+import io.raftkv.kvserver.shard.request.TriedWrite;
 import io.raftkv.kvserver.shard.state.ShardIds;
 import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.kvserver.shard.upkeep.KeyEviction;
@@ -65,6 +66,25 @@ final class ShardReads {
             longReads.start(request, read, engine, most);
         }
         return reply;
+    }
+
+    /** Returns whether writes change nothing in the present state, which no majority has confirmed. */
+    boolean looksLikeRead(Request request, TriedWrite tried) {
+        Engine engine = state.engine();
+        View view = view(request, group.clusterTimeMs());
+        engine.limitDiskReads(true);
+        try {
+            boolean isRead = tried.looksLikeRead(state.log(), view);
+            if (engine.readAheadOfLog()) {
+                tried.forgetResult();
+            }
+            return isRead;
+        } catch (RuntimeException e) {
+            LOG.error("shard {}: a try failed; the log executes the write", ShardIds.shardOf(group.id()), e);
+            return false;
+        } finally {
+            engine.limitDiskReads(false);
+        }
     }
 
     /** Returns the size of a reply, or {@code most} if only the background can find the size, or if the read fails. */

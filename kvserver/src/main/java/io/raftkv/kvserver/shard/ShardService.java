@@ -16,6 +16,7 @@ import io.raftkv.kvserver.shard.request.HeldRequests;
 import io.raftkv.kvserver.shard.request.LockWaits;
 import io.raftkv.kvserver.shard.request.Request;
 import io.raftkv.kvserver.shard.request.StoppedWrites;
+import io.raftkv.kvserver.shard.request.TriedWrite;
 import io.raftkv.kvserver.shard.state.ShardIds;
 import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.kvserver.shard.upkeep.KeyEviction;
@@ -155,7 +156,9 @@ public final class ShardService {
         long number = arrivals.getPlain() + 1;
         arrivals.lazySet(number);
         request.arrived(number, group.loop().nowNanos());
-        if (failed || closed) {
+        if (request.task.read() instanceof TriedWrite tried) {
+            attempt(request, tried);
+        } else if (failed || closed) {
             giveUp(request);
         } else if (leader.isSelf() && (held.isEmpty() || !request.isWrite() || request.task.endsTransaction())) {
             // Reads may overtake held writes. PipelineOrder keeps the order for each connection and key.
@@ -164,6 +167,16 @@ public final class ShardService {
             followerReads.serve(request);
         } else {
             redirectOrHold(request);
+        }
+    }
+
+    /** A try never waits for a leader or for room. The write that follows it does, and may be refused. */
+    private void attempt(Request request, TriedWrite tried) {
+        boolean mayTry = !failed && !closed && leader.isSelf() && isReady && writes.hasRoom();
+        if (mayTry && reads.looksLikeRead(request, tried)) {
+            readBatches.add(request);
+        } else {
+            request.replyWith(TriedWrite.NEEDS_LOG);
         }
     }
 
@@ -495,7 +508,9 @@ public final class ShardService {
     }
 
     private void unconfirmed(Request request, RaftException failure) {
-        if (failure instanceof RaftException.OutcomeUnknown) {
+        if (request.task.read() instanceof TriedWrite) {
+            request.replyWith(TriedWrite.NEEDS_LOG);
+        } else if (failure instanceof RaftException.OutcomeUnknown) {
             hold(request); // Nothing was executed.
         } else {
             refused(request, failure);

@@ -108,6 +108,11 @@ final class WriteProposer {
         }
     }
 
+    /** Returns whether no write would be refused for a lack of memory or disk space. */
+    boolean hasRoom() {
+        return memory.state() == MemoryState.FREE && !group.lacksMemory() && !group.lacksDiskSpace();
+    }
+
     private boolean isSlowed() {
         if (state.engine().isFrozen() && memory.isShort()) {
             return brake.holds(group.loop().nowNanos(), memory.oldPageBytes(), memory.bytesUntilPause());

@@ -55,7 +55,7 @@ final class SimulatedClient implements SplitSimulation.Client {
         String tag = "{" + world.random.nextInt(TAGS) + "}";
         String string = tag + "string";
         Consumer<RespValue> end = reply -> done.run();
-        switch (world.random.nextInt(14)) {
+        switch (world.random.nextInt(16)) {
             case 0, 1 -> read(string, end);
             case 2 -> read(tag + "list", end);
             case 3 -> swap(string, end);
@@ -73,6 +73,11 @@ final class SimulatedClient implements SplitSimulation.Client {
                 once(string, value, begin(Kind.SWAP, string, value).andThen(end));
             }
             case 12 -> expire(tag + nextValue(), done);
+            case 13 -> poll(tag + "queue", end);
+            case 14 ->
+                caller.call(
+                        "EVAL return(redis.call('GET',KEYS[1])) 1 " + string,
+                        begin(Kind.READ, string, "").andThen(end));
             default -> scan(done);
         }
     }
@@ -102,6 +107,15 @@ final class SimulatedClient implements SplitSimulation.Client {
     private void push(String key, Consumer<RespValue> then) {
         String value = nextValue();
         caller.call("RPUSH " + key + " " + value, begin(Kind.PUSH, key, value).andThen(then));
+    }
+
+    /** Often changes nothing. */
+    private void poll(String queue, Consumer<RespValue> then) {
+        Consumer<RespValue> result = begin(Kind.POP, queue, "").andThen(then);
+        caller.call(
+                "LPOP " + queue,
+                reply -> result.accept(
+                        reply.isError() || reply.isNull() ? reply : RespValue.array(RespValue.bulk(queue), reply)));
     }
 
     /** Sends writes and a last read without waiting for replies.  */

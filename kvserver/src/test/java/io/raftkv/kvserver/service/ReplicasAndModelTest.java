@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.kvserver.apply.DataCommands;
+import io.raftkv.kvserver.apply.WriteTry;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
@@ -50,7 +51,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Applies random entries to two replicas and to a {@link ModelEngine}, and compares replies, changed keys and data. At random moments, a replica
- * compacts its memory, or a new replica begins with a snapshot.
+ * compacts its memory, or a new replica begins with a snapshot. The first replica also tries each command outside the log.
  *
  * <p>System properties: {@code model.seed=N} repeats one run, {@code model.seconds=N} begins new runs for this time.
  */
@@ -161,6 +162,7 @@ class ReplicasAndModelTest {
                 throw new AssertionError("repeat with -Dmodel.seed=" + seed + ": " + run.last, e);
             }
             compared += run.compared;
+            assertThat(run.reads).as("commands that a try has served").isGreaterThan(ENTRIES / 10);
             seed++;
         } while (repeated == null && (seconds == null ? seed <= RUNS : System.nanoTime() < end));
         System.out.println(
@@ -185,6 +187,7 @@ class ReplicasAndModelTest {
         private long timeMs = 1_700_000_000_000L;
 
         private int compared;
+        private int reads;
         private String last = "";
 
         Run(long seed) throws IOException {
@@ -257,7 +260,12 @@ class ReplicasAndModelTest {
                     if (next.form().name().matches("SCRIPT|FUNCTION")) {
                         store(next);
                     } else if (isValid(next)) {
-                        apply(next.toString(), CommandEncoder.encode(command(next), LEVEL, next.args(), LIMITS));
+                        Entry entry = append(CommandEncoder.encode(command(next), LEVEL, next.args(), LIMITS));
+                        RespValue tried = attempt(List.of(), List.of(new Queued(0, command(next), next.args())));
+                        apply(
+                                next.toString(),
+                                entry,
+                                tried == null ? null : tried.asList().get(0));
                     }
                 }
             }
@@ -319,14 +327,34 @@ class ReplicasAndModelTest {
                     }
                 }
             }
-            apply(text.toString(), CommandEncoder.transaction(LEVEL, watched, commands, LIMITS));
+            Entry entry = append(CommandEncoder.transaction(LEVEL, watched, commands, LIMITS));
+            apply(text.toString(), entry, attempt(watched, commands));
         }
 
-        /** Applies an entry to all replicas, and compares its effects. */
+        private RespValue attempt(List<Watched> watched, List<Queued> commands) {
+            return new WriteTry(first.log, first.engine.read(0, timeMs), LEVEL).run(watched, commands, Long.MAX_VALUE);
+        }
+
         private void apply(String text, Bytes proposed) throws IOException {
+            apply(text, append(proposed), null);
+        }
+
+        /**
+         * Applies an entry to all replicas, and compares its effects.
+         *
+         * @param tried the reply of a try that has found no change, or null
+         */
+        private void apply(String text, Entry entry, RespValue tried) throws IOException {
             last = text;
-            Entry entry = append(proposed);
             RespValue reply = replicate(entry);
+            if (tried != null) {
+                assertThat(tried).isEqualTo(reply);
+                // The log may remove a key that has expired.
+                assertThat(first.changed)
+                        .noneMatch(key -> model.engine.read(0, timeMs).contains(key)
+                                || first.engine.read(0, timeMs).contains(key));
+                reads++;
+            }
             if (reply.toString().contains(REFUSED)) {
                 copyToModel();
                 return;

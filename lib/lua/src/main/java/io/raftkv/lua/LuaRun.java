@@ -114,6 +114,11 @@ public final class LuaRun {
         random.setState(seed);
     }
 
+    /** Returns whether {@code math.random} was called. */
+    public boolean hasUsedChance() {
+        return random.wasUsed();
+    }
+
     /** Counts work of a host function. One step is about as much as one instruction. */
     public void step(long count) {
         budget.step(count);

@@ -10,6 +10,12 @@ final class RandomNumbers {
 
     private long state = 0x1234ABCD330EL;
 
+    private boolean wasUsed;
+
+    boolean wasUsed() {
+        return wasUsed;
+    }
+
     /** Sets the whole state, of which 48 bits count. */
     void setState(long bits) {
         state = bits & MASK;
@@ -21,6 +27,7 @@ final class RandomNumbers {
 
     /** Returns a number from 0 inclusive to 1 exclusive. */
     double next() {
+        wasUsed = true;
         state = (state * 0x5DEECE66DL + 0xB) & MASK;
         return (double) (state >>> 17) % Integer.MAX_VALUE / Integer.MAX_VALUE;
     }

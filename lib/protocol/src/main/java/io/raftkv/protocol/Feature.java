@@ -62,7 +62,8 @@ public enum Feature {
     FEED_HISTORY(6, "Shards prove that their history contains a cursor of the feed, also after its record is gone."),
     LOAD_GLOBALS(6, "`FUNCTION LOAD` refuses a library that uses more outside its functions than Redis offers there."),
     FEED_BUDGET(6, "The default memory of the feed goes to the shards that are in use."),
-    STATE_VERSIONS(6, "Servers read only those parts of the coordinator's state that have changed.");
+    STATE_VERSIONS(6, "Servers read only those parts of the coordinator's state that have changed."),
+    TRIED_WRITES(6, "A write that changes nothing is served as a read.");
 
     /** The level of the last row. */
     static final int NEWEST_LEVEL = 6;

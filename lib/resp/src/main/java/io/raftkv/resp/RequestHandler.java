@@ -180,6 +180,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
                 if (args.length == 0) {
                     refuse(args == RequestDecoder.TOO_LARGE);
                 } else {
+                    connection.setFurtherInput(in.isReadable());
                     dispatch(args);
                 }
             }

@@ -110,6 +110,11 @@ public interface RespConnection {
         return false;
     }
 
+    /** Returns whether input has arrived behind the command that is being executed, as in a pipeline. */
+    default boolean hasFurtherInput() {
+        return false;
+    }
+
     /** Closes the connection immediately and drops due replies. */
     void close();
 

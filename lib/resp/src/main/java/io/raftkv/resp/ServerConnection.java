@@ -66,6 +66,8 @@ final class ServerConnection implements RespConnection {
 
     private @Nullable Object attachment;
     private final long openedNanos = System.nanoTime();
+    private boolean hasFurtherInput;
+
     /** When the server has read the input that it executes now. */
     private long inputNanos = openedNanos;
 
@@ -142,6 +144,15 @@ final class ServerConnection implements RespConnection {
 
     ByteBufAllocator allocator() {
         return channel.alloc();
+    }
+
+    @Override
+    public boolean hasFurtherInput() {
+        return hasFurtherInput;
+    }
+
+    void setFurtherInput(boolean isThere) {
+        hasFurtherInput = isThere;
     }
 
     @Override

@@ -172,6 +172,11 @@ public final class PipelineOrder {
         drain();
     }
 
+    /** Returns whether no request runs or waits. */
+    public boolean isIdle() {
+        return running == 0 && waiting.isEmpty();
+    }
+
     /** Returns whether a command runs that may wait for its keys. Then no other command of this connection runs. */
     public boolean isBlocked() {
         return barrier != null && barrier.mayWait();

@@ -111,6 +111,11 @@ public final class CommandLog {
 
         /** A write has ended. The counts have the commands of its scripts, and the keys of its reads. They are reused after the call. */
         default void counted(CallCounts counts) {}
+
+        /** Returns the receiver for scripts that belong to no entry, see {@link WriteTry}. */
+        default ScriptListener forTries() {
+            return this;
+        }
     }
 
     private @Nullable ScriptListener scriptListener;

@@ -26,7 +26,7 @@ final class WriteAttempts {
     static final long QUICK_STEPS = 20_000;
 
     /** All shards may take so much at the same time. */
-    private static final long QUICK_BYTES = 4 << 20;
+    static final long QUICK_BYTES = 4 << 20;
 
     /** Of the events and messages that wait. */
     private static final long MAX_WAITING_BYTES = 4 << 20;

@@ -103,7 +103,15 @@ public final class Args {
 
     /** Returns a new source of random numbers, equal on all replicas. */
     public Randomness random() {
+        if (calls != null) {
+            calls.needsLog();
+        }
         return new Randomness(seed);
+    }
+
+    /** Returns the first number of {@link #random}, for a caller that may not use it. */
+    public long seed() {
+        return new Randomness(seed).nextLong();
     }
 
     /** Returns the arguments without the first ones. The next one becomes the name. */

@@ -22,6 +22,9 @@ public interface Calls {
         return NOT_SHARED;
     }
 
+    /** Precedes what must happen only once, such as a use of chance. It ends a try outside the log. */
+    default void needsLog() {}
+
     /** Returns the command with a name in any case, or null if this build has none. It may be later than the entry. */
     @Nullable
     Callee find(byte[] name);

@@ -58,7 +58,7 @@ public final class PageEngine implements Engine {
         deadlines = new Deadlines(pages);
         KeyPaths paths = new KeyPaths(pages);
         tx = new KeyspaceTx(pages, paths, deadlines, deleted, totals, this::database);
-        view = new KeyspaceView(pages, paths);
+        view = new TryingView(pages, paths);
         databases.put(0, current);
     }
 
@@ -262,6 +262,7 @@ public final class PageEngine implements Engine {
 
     private View read(int database, long timeMs, long maxSteps) {
         end();
+        view.steps.meter = null;
         view.begin(database(database), timeMs, logTimeMs, maxSteps);
         return view;
     }

@@ -190,30 +190,31 @@ class StoredRows implements Rows {
 
     @Override
     public boolean put(byte[] row, byte[] value) {
-        throw readOnly();
+        throw refusal();
     }
 
     @Override
     public boolean remove(byte[] row) {
-        throw readOnly();
+        throw refusal();
     }
 
     @Override
     public void insert(long rank, byte[] value) {
-        throw readOnly();
+        throw refusal();
     }
 
     @Override
     public void removeAt(long rank) {
-        throw readOnly();
+        throw refusal();
     }
 
     @Override
     public void replaceAt(long rank, byte[] value) {
-        throw readOnly();
+        throw refusal();
     }
 
-    private IllegalStateException readOnly() {
+    /** Returns what a change throws. */
+    RuntimeException refusal() {
         return new IllegalStateException("the rows of key " + key + " were opened to read them");
     }
 

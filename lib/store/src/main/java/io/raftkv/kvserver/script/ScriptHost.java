@@ -35,6 +35,9 @@ public interface ScriptHost {
     /** Returns the seed of {@code math.random}, equal on all replicas. */
     long seed();
 
+    /** The script has drawn numbers from {@code math.random}. */
+    void usedChance();
+
     /** Returns whether the servers are above {@code maxmemory}. */
     boolean isMemoryFull();
 

@@ -171,6 +171,9 @@ public final class ScriptRun {
     private RespValue reply(LuaRun run, String name, Body body) {
         try {
             @Nullable Object[] results = body.run();
+            if (host != null && run.hasUsedChance()) {
+                host.usedChance();
+            }
             return ScriptReply.of(run, results.length == 0 ? null : results[0], protocol);
         } catch (LuaError e) {
             String place = e.line() < 0 ? "" : ", on " + e.source() + ":" + e.line() + ".";

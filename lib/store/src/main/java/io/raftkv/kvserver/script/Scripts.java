@@ -64,16 +64,21 @@ public final class Scripts {
         return script == null ? executed.get(digest) : script;
     }
 
+    /** Returns the script with a text, or null. */
+    public @Nullable Script withText(byte[] text) {
+        Script known = find(last != null && Arrays.equals(last.text(), text) ? last.digest() : Script.digestOf(text));
+        last = known == null ? last : known;
+        return known;
+    }
+
     /** Returns the script with a text, and stores the script if it is new. */
     public Script execute(byte[] text) throws ScriptException {
-        String digest = last != null && Arrays.equals(last.text(), text) ? last.digest() : Script.digestOf(text);
-        Script known = find(digest);
+        Script known = withText(text);
         if (known != null) {
-            last = known;
             return known;
         }
         compiledBytes += text.length;
-        Script script = new Script(digest, text);
+        Script script = Script.of(text);
         script.compile();
         if (saved == null) {
             saved = new LinkedHashMap<>(executed);

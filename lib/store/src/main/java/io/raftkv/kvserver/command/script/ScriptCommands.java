@@ -100,9 +100,12 @@ public final class ScriptCommands {
         Host host = new Host(args, keys, caller);
         ScriptRun run = new ScriptRun(host);
         try {
-            Script script = byDigest ? scripts.find(CommandSpec.lowerCase(args.get(1))) : scripts.execute(args.get(1));
-            if (script == null) {
+            Script script = byDigest ? scripts.find(CommandSpec.lowerCase(args.get(1))) : scripts.withText(args.get(1));
+            if (script == null && byDigest) {
                 throw new CommandException(NO_SCRIPT);
+            } else if (script == null) {
+                args.calls().needsLog();
+                script = scripts.execute(args.get(1));
             }
             List<byte[]> all = List.of(args.all());
             return host.ended(run.eval(
@@ -367,7 +370,12 @@ public final class ScriptCommands {
 
         @Override
         public long seed() {
-            return script.random().nextLong() ^ calls.timeMs(); // Other shards have the same indexes.
+            return script.seed() ^ calls.timeMs(); // Other shards have the same indexes.
+        }
+
+        @Override
+        public void usedChance() {
+            calls.needsLog();
         }
 
         @Override
