@@ -68,7 +68,10 @@ public final class SocketIo {
 
     /** Prepares a listener on these loops, which leaves the process {@linkplain OpenFiles its own files}. The caller sets the class of the socket. */
     public static ServerBootstrap server(EventLoopGroup loops) {
-        return new ServerBootstrap().group(loops).handler(new AcceptLimit());
+        return new ServerBootstrap()
+                .group(loops)
+                .option(ChannelOption.RECVBUF_ALLOCATOR, new AcceptBatches())
+                .handler(new AcceptLimit());
     }
 
     /** Returns the class of client sockets that fits the loops, which can be those of another program. */
