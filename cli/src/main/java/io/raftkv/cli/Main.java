@@ -132,7 +132,7 @@ public final class Main {
             line.usage(console.err());
             return ExitCode.USAGE;
         }
-        return line.execute(args);
+        return line.execute(line.isExpandAtFiles() ? ArgumentFiles.escapeText(args, line.getCommandSpec()) : args);
     }
 
     CommandSet commands() {
