@@ -56,7 +56,7 @@ class LauncherHeapIT {
             -XX:MaxRAM=2g,                         true
             -XX:MaxRAM=2g -Xmx1g,                  false
             -XX:MaxRAM=2g -Xms600m,                false
-            -XX:MaxRAM=2g -XX:MaxHeapFreeRatio=20, false
+            -XX:MaxRAM=2g -XX:MaxHeapFreeRatio=50, false
             -XX:MaxRAM=2g -XX:+UseSerialGC,        false
             """)
     void onlyTheHeapOfTheLauncherIsElastic(String options, boolean isElastic) throws Exception {
