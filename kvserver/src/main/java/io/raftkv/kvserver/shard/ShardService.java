@@ -153,12 +153,14 @@ public final class ShardService {
     /** Serves a request that has just arrived. */
     public void serve(Request request) {
         assert group.loop().inLoop();
+        if (request.task.read() instanceof TriedWrite tried && !looksLikeRead(request, tried)) {
+            request.replyWith(TriedWrite.NEEDS_LOG);
+            return;
+        }
         long number = arrivals.getPlain() + 1;
         arrivals.lazySet(number);
         request.arrived(number, group.loop().nowNanos());
-        if (request.task.read() instanceof TriedWrite tried) {
-            attempt(request, tried);
-        } else if (failed || closed) {
+        if (failed || closed) {
             giveUp(request);
         } else if (leader.isSelf() && (held.isEmpty() || !request.isWrite() || request.task.endsTransaction())) {
             // Reads may overtake held writes. PipelineOrder keeps the order for each connection and key.
@@ -171,13 +173,13 @@ public final class ShardService {
     }
 
     /** A try never waits for a leader or for room. The write that follows it does, and may be refused. */
-    private void attempt(Request request, TriedWrite tried) {
-        boolean mayTry = !failed && !closed && leader.isSelf() && isReady && writes.hasRoom();
-        if (mayTry && reads.looksLikeRead(request, tried)) {
-            readBatches.add(request);
-        } else {
-            request.replyWith(TriedWrite.NEEDS_LOG);
-        }
+    private boolean looksLikeRead(Request request, TriedWrite tried) {
+        return !failed
+                && !closed
+                && leader.isSelf()
+                && isReady
+                && writes.hasRoom()
+                && reads.looksLikeRead(request, tried);
     }
 
     private void submit(Request request) {
