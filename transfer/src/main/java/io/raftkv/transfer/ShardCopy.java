@@ -7,6 +7,7 @@ import io.raftkv.protocol.SlotSets;
 import io.raftkv.rdb.RdbReader;
 import io.raftkv.resp.Fields;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -35,6 +36,9 @@ public record ShardCopy(
     private static final byte[] HEAD = ServerLink.word("REDIS0004");
 
     private static final byte[] END = {(byte) 0xff};
+
+    /** A server has few open backups, and keeps those of a killed program for a minute. */
+    private static final Duration TURN = Duration.ofSeconds(90);
 
     /**
      * What was copied.
@@ -70,17 +74,23 @@ public record ShardCopy(
     /** As the method before, with another length of the parts of large values. */
     Facts read(int partBytes, Visitor visitor, Listener listener) throws IOException {
         Throwable last = new IOException("it has no servers");
-        ShardRouting routing = cluster.routing();
-        for (HostPort server : ClusterServers.serversOf(routing, shard)) {
-            visitor.mark();
-            try (Records records = new Records(server, Feature.SPLITS.isIn(routing.level()), listener)) {
-                RdbReader.read(records, partBytes, visitor.from(0));
-                return Objects.requireNonNull(records.facts);
-            } catch (ServerFailure e) {
-                visitor.withdraw();
-                last = Objects.requireNonNull(e.getCause());
+        Poll poll = new Poll(Duration.ofSeconds(1), TURN);
+        boolean waitsForTurn;
+        do {
+            waitsForTurn = false;
+            ShardRouting routing = cluster.routing();
+            for (HostPort server : ClusterServers.serversOf(routing, shard)) {
+                visitor.mark();
+                try (Records records = new Records(server, Feature.SPLITS.isIn(routing.level()), listener)) {
+                    RdbReader.read(records, partBytes, visitor.from(0));
+                    return Objects.requireNonNull(records.facts);
+                } catch (ServerFailure e) {
+                    visitor.withdraw();
+                    last = Objects.requireNonNull(e.getCause());
+                    waitsForTurn |= String.valueOf(last.getMessage()).endsWith(" open backups");
+                }
             }
-        }
+        } while (waitsForTurn && poll.next());
         throw new IOException(
                 "shard " + shard + " could not be read from any of its servers; the last failure: " + last.getMessage(),
                 last);
