@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.migration;
 
 import io.netty.channel.EventLoop;
+import io.netty.util.concurrent.Ticker;
 import io.raftkv.raft.sim.world.SimLoop;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -23,7 +24,10 @@ final class Proxies {
 
     /** Returns a loop of Netty with tasks and timers on virtual time. It has no sockets. */
     static EventLoop netty(SimLoop loop) {
+        Ticker clock =
+                of(Ticker.class, (self, method, args) -> method.getName().equals("nanoTime") ? loop.nowNanos() : 0L);
         return of(EventLoop.class, (self, method, args) -> switch (method.getName()) {
+            case "ticker" -> clock;
             case "inEventLoop" -> loop.inLoop();
             case "isShuttingDown" -> false;
             case "execute" -> {

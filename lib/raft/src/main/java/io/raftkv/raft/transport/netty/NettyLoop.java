@@ -4,6 +4,7 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.FutureListener;
 import io.netty.util.concurrent.SingleThreadEventExecutor;
+import io.netty.util.concurrent.Ticker;
 import io.raftkv.raft.EventLoop;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,7 +73,8 @@ public final class NettyLoop implements EventLoop {
 
     @Override
     public long nowNanos() {
-        return System.nanoTime();
+        Ticker ticker = loop.ticker(); // The clock of the timers.
+        return ticker.initialNanoTime() + ticker.nanoTime();
     }
 
     @Override
