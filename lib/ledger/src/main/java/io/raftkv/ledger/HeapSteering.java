@@ -4,7 +4,8 @@ package io.raftkv.ledger;
  * Keeps the heap of G1 close to the size of the {@link Ledger}.
  *
  * <p>G1 sizes its heap at the end of a concurrent cycle, and this class sets how much of it is free then. Under load, G1 begins a cycle when
- * garbage has taken part of that room. A quiet process begins none, so this class lets cycles run for as long as they return memory.
+ * garbage has taken part of that room. A quiet process begins none, so this class lets cycles run for as long as they return memory. A deletion takes no
+ * room either, so a large one gets some cycles under any load.
  *
  * <p>Threads: one at a time.
  */
@@ -43,6 +44,9 @@ final class HeapSteering {
     /** More than the launcher's {@code InitiatingHeapOccupancyPercent} leaves, or one cycle would follow the other. */
     private static final int BUSY_ROOM_PART = 5;
 
+    /** A deletion is large if the ledger has lost half of its peak, and so much. */
+    private static final long LARGE_DELETION_BYTES = 128 << 20;
+
     private final Ledger ledger;
     private final Collector collector;
 
@@ -53,6 +57,10 @@ final class HeapSteering {
     private long leastExcess;
     /** The steps for which an attempt goes on without success; 0 between attempts. */
     private int patience;
+    /** The most that the ledger has had since the last large deletion. */
+    private long peakBytes;
+    /** The steps for which cycles still run after that deletion. */
+    private int stepsAfterDeletion;
 
     HeapSteering(Ledger ledger, Collector collector) {
         this.ledger = ledger;
@@ -69,7 +77,14 @@ final class HeapSteering {
         long live = ledger.usedBytes();
         long room = quietSteps == QUIET_STEPS ? shrink(live) : followLoad(live);
         collector.leaveFree((int) (100 * room / (live + room)) + 1);
-        collector.keepCollecting(patience > 0);
+        noticeDeletion(live);
+        collector.keepCollecting(patience > 0 || stepsAfterDeletion > 0);
+    }
+
+    private void noticeDeletion(long live) {
+        boolean isLarge = peakBytes - live > Math.max(live, LARGE_DELETION_BYTES);
+        peakBytes = isLarge ? live : Math.max(peakBytes, live);
+        stepsAfterDeletion = isLarge ? PATIENT_STEPS : Math.max(0, stepsAfterDeletion - 1);
     }
 
     /** Returns the room for a busy process. */

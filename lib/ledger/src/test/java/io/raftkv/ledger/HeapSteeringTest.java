@@ -75,6 +75,23 @@ class HeapSteeringTest {
     }
 
     @Test
+    void aBusyProcessReturnsTheMemoryOfALargeDeletion() {
+        data.set(1_500 * MIB);
+        assertThat(run(10, 5)).isZero();
+        data.set(1_000 * MIB);
+        assertThat(run(10, 5)).isZero();
+
+        data.set(20 * MIB);
+        run(30, 5);
+        assertThat(heap.committed).isLessThan(250 * MIB);
+
+        for (int i = 0; i < 20; i++) {
+            data.set((i % 2 == 0 ? 20 : 100) * MIB);
+            assertThat(run(10, 5)).isZero();
+        }
+    }
+
+    @Test
     void memoryThatNoAccountCountsCausesNoEndlessCollections() {
         data.set(100 * MIB);
         heap.uncounted = 500 * MIB;
