@@ -141,7 +141,9 @@ class AcrossSlotsTest {
     void manyCallsOnAllKeysWaitInTheirOrder() throws Exception {
         try (KvClient wide = KvClient.connect(cluster.config().withMaxInFlight(5_000))) {
             KvAsync async = wide.async();
-            async.put("a", "held");
+            // It has a connection of its own, so the reply to ECHO is not behind it.
+            async.command("MSET", "a", "held", "c", "1");
+            await().until(() -> cluster.count("held") == 1);
             for (int i = 0; i < 4_000; i++) {
                 async.command("RANDOMKEY");
             }
