@@ -169,9 +169,9 @@ final class InfoCommand implements CommandHandler {
         long data = sum(group -> group.engine().bytes());
         long resident = ProcessFacts.residentBytes();
         text.bytes("used_memory", used);
-        if (resident > 0) {
+        if (resident > 0) { // An empty Redis uses about 1 MiB, which bounds its ratio.
             text.bytes("used_memory_rss", resident)
-                    .line("mem_fragmentation_ratio", decimals((double) resident / Math.max(1, used), 2))
+                    .line("mem_fragmentation_ratio", decimals((double) resident / Math.max(1 << 20, used), 2))
                     .line("mem_fragmentation_bytes", resident - used);
         }
         text.bytes("used_memory_peak", peak)
