@@ -17,11 +17,17 @@ final class RosterKeeper {
     /** A server without a report for so many ticks is down. */
     static final int DOWN_TICKS = 5;
 
+    /** A leader that hears nobody may be cut off, and steps down within so many ticks. */
+    static final int LONELY_TICKS = 15;
+
     private record Report(Roster.Server server, long tick) {}
 
     private final long self;
     private final SortedMap<Long, Report> reports = new TreeMap<>();
     private long tick;
+    /** The tick of the last report of another server, or -1. */
+    private long heardAt = -1;
+
     private long epoch;
     private long master;
     private boolean isUsed;
@@ -43,6 +49,7 @@ final class RosterKeeper {
     void report(Roster.Server server, long known, boolean wasAsked) {
         reports.values().removeIf(other -> other.server().address().equals(server.address()));
         reports.put(server.id(), new Report(server, tick));
+        heardAt = server.id() == self ? heardAt : tick;
         master = master == 0 ? known : master;
         isUsed |= wasAsked;
     }
@@ -52,7 +59,10 @@ final class RosterKeeper {
         tick++;
         reports.keySet().removeIf(server -> !isUp(server) && !exists.test(server));
         boolean mayStillReport = !reports.containsKey(master) && tick < (master == 0 ? 2 : DOWN_TICKS);
-        if (!isUp(master) && !mayStillReport) {
+        // Clients would follow a master of which the other Sentinels never learn, and so never correct.
+        boolean hearsOthers = heardAt >= 0 && tick - heardAt <= DOWN_TICKS / 2;
+        boolean mayBeCutOff = reports.containsKey(master) && !hearsOthers && tick - heardAt < LONELY_TICKS;
+        if (!isUp(master) && !mayStillReport && !mayBeCutOff) {
             // The leader saves its clients one hop.
             long next = isUp(self)
                     ? self

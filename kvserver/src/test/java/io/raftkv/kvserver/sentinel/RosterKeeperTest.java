@@ -26,7 +26,10 @@ class RosterKeeperTest {
         assertThat(tick(successor, RosterKeeper.DOWN_TICKS - 1, 1)).isEqualTo(first);
         assertThat(tick(successor, 20, 1, 2, 3)).isEqualTo(first);
 
-        Roster next = tick(successor, RosterKeeper.DOWN_TICKS, 1);
+        assertThat(tick(successor, RosterKeeper.DOWN_TICKS, 1).master())
+                .as("the leader may be cut off")
+                .isEqualTo(2);
+        Roster next = tick(successor, RosterKeeper.LONELY_TICKS - RosterKeeper.DOWN_TICKS, 1);
         assertThat(next.master()).isOne();
         assertThat(next.epoch()).isEqualTo(first.epoch() + 1);
         assertThat(next.digest()).isNotEqualTo(first.digest());
@@ -35,6 +38,12 @@ class RosterKeeperTest {
                 .extracting(Roster.Server::isUp)
                 .containsExactly(true, false);
         assertThat(tick(successor, 20, 1, 2).master()).isOne();
+    }
+
+    @Test
+    void aLeaderThatHearsAnotherServerReplacesTheMasterAtOnce() {
+        RosterKeeper successor = new RosterKeeper(1, tick(new RosterKeeper(2, Roster.NONE), 2, 1, 2, 4));
+        assertThat(tick(successor, RosterKeeper.DOWN_TICKS, 1, 4).master()).isOne();
     }
 
     @Test
