@@ -69,9 +69,7 @@ public final class TryOdds {
     private static boolean isSmall(List<Queued> commands) {
         long bytes = 0;
         for (Queued queued : commands) {
-            for (byte[] arg : queued.args()) {
-                bytes += Long.BYTES + arg.length;
-            }
+            bytes += queued.requestBytes();
         }
         return bytes <= MAX_BYTES;
     }

@@ -34,8 +34,6 @@ final class PlainBatch {
     private static final int MAX_COMMANDS = 1_000;
     /** A larger command travels alone. */
     private static final long MAX_BYTES = 1 << 20;
-    /** Counts for an argument, besides its bytes. So it limits the number of arguments, too. */
-    private static final int ARGUMENT_BYTES = 8;
 
     private static final Command FLUSH = Objects.requireNonNull(DataCommands.findOnDatabase("flushdb"));
 
@@ -63,12 +61,12 @@ final class PlainBatch {
         this.shared = shared;
         this.sender = sender;
         this.shard = sender.shards().of(first.database());
-        append(first, bytesOf(first), number, sender.reply());
+        append(first, first.requestBytes(), number, sender.reply());
     }
 
     /** Adds a command if it fits. A command of another kind in between must not be overtaken. */
     boolean add(Queued command, @Nullable PlainCache cache, long number, Reply reply) {
-        long more = bytesOf(command);
+        long more = command.requestBytes();
         boolean fits = cache == sender.cache()
                 && sender.shards().of(command.database()) == shard
                 && last + 1 == number
@@ -85,14 +83,6 @@ final class PlainBatch {
         replies.add(reply);
         last = number;
         bytes += more;
-    }
-
-    private static long bytesOf(Queued command) {
-        long bytes = 0;
-        for (byte[] arg : command.args()) {
-            bytes += ARGUMENT_BYTES + arg.length;
-        }
-        return bytes;
     }
 
     void abandon() {
