@@ -82,7 +82,7 @@ abstract class LeaderCall extends RetriedCall {
 
     private void send(ShardWork next) {
         if (next instanceof ShardWork.Wait && hasGone(reply)) {
-            // The command would take an element that has arrived since, and nobody would receive it.
+            // A further attempt could take a new element, which would then be lost.
             giveUp(new RaftException.OutcomeUnknown("the client has left while it waited"));
         } else {
             link.send(next, reply, this);

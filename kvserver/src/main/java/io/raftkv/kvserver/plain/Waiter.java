@@ -5,7 +5,7 @@ public interface Waiter {
     /**
      * Ends the waiting. The command still replies: with null, unless it is taking something just now.
      *
-     * @param hasClientGone whether nobody wants to learn what an earlier attempt has taken
+     * @param hasClientGone true if the reply cannot reach the client. Then a repeated command ends without being executed
      */
     void end(boolean hasClientGone);
 }

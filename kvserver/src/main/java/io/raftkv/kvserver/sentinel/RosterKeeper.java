@@ -17,7 +17,7 @@ final class RosterKeeper {
     /** A server without a report for so many ticks is down. */
     static final int DOWN_TICKS = 5;
 
-    /** A leader that hears nobody may be cut off, and steps down within so many ticks. */
+    /** A leader without reports of other servers keeps the master for so many ticks. If it is cut off, it steps down meanwhile. */
     static final int LONELY_TICKS = 15;
 
     private record Report(Roster.Server server, long tick) {}
