@@ -3,6 +3,7 @@ package io.raftkv.kvserver.engine;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Collection;
+import java.util.function.LongConsumer;
 
 /**
  * The bytes of a shard's snapshot. They depend only on the content of the databases, not on pages. {@link SnapshotLoader} reads them.
@@ -32,15 +33,25 @@ final class DatabaseSnapshot {
 
     private DatabaseSnapshot() {}
 
-    /** Writes all databases. Threads: the reader of a frozen state. */
-    static void write(Pages pages, Collection<Database> databases, int level, long timeMs, OutputStream target)
+    /**
+     * Writes all databases. Threads: the reader of a frozen state.
+     *
+     * @param passed receives each page once, after its last use
+     */
+    static void write(
+            Pages pages,
+            LongConsumer passed,
+            Collection<Database> databases,
+            int level,
+            long timeMs,
+            OutputStream target)
             throws IOException {
         SnapshotOutput out = new SnapshotOutput(target);
         out.writeNumber(MAGIC, Integer.BYTES);
         out.writeNumber(VERSION, Short.BYTES);
         out.writeNumber(level, Short.BYTES);
         out.writeNumber(timeMs, Long.BYTES);
-        Writer writer = new Writer(pages, out);
+        Writer writer = new Writer(pages, passed, out);
         long keys = 0;
         for (Database database : databases) {
             if (database.size > 0) {
@@ -55,12 +66,14 @@ final class DatabaseSnapshot {
 
     private static final class Writer {
         private final Pages pages;
+        private final LongConsumer passed;
         private final SnapshotOutput out;
         private final TreeReader pieces;
         private final LongStrings strings;
 
-        Writer(Pages pages, SnapshotOutput out) {
+        Writer(Pages pages, LongConsumer passed, SnapshotOutput out) {
             this.pages = pages;
+            this.passed = passed;
             this.out = out;
             pieces = new TreeReader(pages);
             strings = new LongStrings(pages);
@@ -70,6 +83,7 @@ final class DatabaseSnapshot {
             out.writeByte(DATABASE);
             out.writeNumber(database.number, Integer.BYTES);
             out.writeNumber(database.size, Long.BYTES);
+            pass(database.deadlines);
             forEachLeaf(database.keys, (a, page) -> {
                 for (int i = 0; i < Page.count(a, page); i++) {
                     writeKey(a, page, i);
@@ -77,15 +91,24 @@ final class DatabaseSnapshot {
             });
         }
 
+        /** Visits the leaves of a tree, and passes its pages. */
         private void forEachLeaf(long place, LeafVisitor visitor) throws IOException {
             byte[] a = pages.array(place);
             int page = Pages.offset(place);
             if (Page.level(a, page) == 0) {
                 visitor.visit(a, page);
-                return;
+            } else {
+                for (int i = 0; i < Page.count(a, page); i++) {
+                    forEachLeaf(Page.child(a, page, i), visitor);
+                }
             }
-            for (int i = 0; i < Page.count(a, page); i++) {
-                forEachLeaf(Page.child(a, page, i), visitor);
+            passed.accept(place);
+        }
+
+        /** Pages on a disk are not worth a read for that. */
+        private void pass(long root) throws IOException {
+            if (root != Pages.NONE && pages.areInMemory()) {
+                forEachLeaf(root, (a, page) -> {});
             }
         }
 
@@ -116,6 +139,7 @@ final class DatabaseSnapshot {
             boolean tree = StoredValue.hasTree(head);
             if (type == Type.STRING) {
                 writeString(a, payload, tree, length - StoredValue.frameBytes(head));
+                pass(tree ? StoredValue.number(a, payload) : Pages.NONE);
             } else if (tree) {
                 out.writeVarint(StoredValue.number(a, payload + 2 * Long.BYTES));
                 forEachLeaf(StoredValue.number(a, payload), (array, leaf) -> writeRows(type, array, leaf));

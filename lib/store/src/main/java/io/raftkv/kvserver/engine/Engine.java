@@ -197,7 +197,7 @@ public interface Engine {
         /** Returns a view at the time of the last command, without a limit of steps. Threads: one background thread. */
         View read(int database);
 
-        /** Writes the state. Threads: one background thread. */
+        /** Writes the state, and releases it meanwhile. No read and no further write may follow. Threads: one background thread. */
         void writeTo(OutputStream out) throws IOException;
 
         /** Promises that only {@link #close} follows. So a command that waits for memory can release the pages before. Threads: any. */

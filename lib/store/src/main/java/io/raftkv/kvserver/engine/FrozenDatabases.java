@@ -24,6 +24,7 @@ final class FrozenDatabases implements Engine.Frozen {
 
     private final Pages.Hold hold;
     private final Cleaner.Cleanable reading;
+    private boolean isWritten;
 
     /** Holds the pages of these databases. */
     FrozenDatabases(Pages pages, List<Database> databases, int level, long timeMs) {
@@ -38,6 +39,7 @@ final class FrozenDatabases implements Engine.Frozen {
 
     @Override
     public View read(int database) {
+        checkUnwritten();
         KeyspaceView view = new KeyspaceView(pages.reader());
         view.begin(databases.getOrDefault(database, new Database(database)), timeMs, timeMs, KeyspaceView.NO_LIMIT);
         return view;
@@ -45,7 +47,15 @@ final class FrozenDatabases implements Engine.Frozen {
 
     @Override
     public void writeTo(OutputStream out) throws IOException {
-        DatabaseSnapshot.write(pages.reader(), databases.values(), level, timeMs, out);
+        checkUnwritten();
+        isWritten = true;
+        DatabaseSnapshot.write(pages.reader(), pages.passing(hold), databases.values(), level, timeMs, out);
+    }
+
+    private void checkUnwritten() {
+        if (isWritten) {
+            throw new IllegalStateException("the state was written, and has released its pages");
+        }
     }
 
     @Override

@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <ul>
  *   <li>All bytes of these pages were written before the freeze, and the freeze happens before the hand-over to the reader.
- *   <li>Nobody writes to these bytes until the state is closed, and the last read happens before the close. Other slots of the same array
+ *   <li>Nobody writes to these bytes until the state is closed or has passed the page, and the last read happens before that. Other slots of the same array
  *       may change meanwhile: Java never mixes up neighbouring bytes.
  *   <li>The array of a slab stays at its number while one of its slots is in use. {@link Slabs} publishes a larger table of arrays only
  *       when the table is complete. So each table that the reader can see contains these arrays.
@@ -65,8 +65,13 @@ final class HeapPages extends Pages {
     @Override
     long add(int length) {
         long place = slabs.reserve(length);
-        INT.set(slabs.array(place), Slabs.offset(place) - Slabs.HEAD_BYTES, (int) generation);
+        setGeneration(place, generation);
         return place;
+    }
+
+    @Override
+    void setGeneration(long place, long later) {
+        INT.set(slabs.array(place), Slabs.offset(place) - Slabs.HEAD_BYTES, (int) later);
     }
 
     @Override

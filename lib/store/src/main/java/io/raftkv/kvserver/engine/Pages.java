@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The writer changes a page in place only if no open frozen state holds it. Otherwise the writer copies the page and releases the old
  * one, which stays as it is until the last state that holds it is closed.
  *
+ * <p>A snapshot {@linkplain #passing passes} the pages that it has written. They move to the next generation, so its state holds them no longer.
+ * Otherwise scattered writes would copy nearly all pages during one snapshot.
+ *
  * <p>Threads: the loop of the shard. {@link #reader} serves other threads.
  */
 abstract class Pages {
@@ -22,6 +25,9 @@ abstract class Pages {
     static final long NONE = Slabs.NONE;
 
     private static final long NOTHING_HELD = -1;
+
+    /** So many released pages are checked for each passed one. Then about an eighth of the released pages wait for their check. */
+    private static final int CHECKS_PER_PASSED_PAGE = 4;
 
     /** The open frozen states, the oldest first. */
     private final List<Hold> holds = new ArrayList<>();
@@ -41,6 +47,8 @@ abstract class Pages {
         private final long generation;
         /** Pages that the writer released while this state was the newest one. */
         private final PlaceList released = new PlaceList();
+
+        private final PassedPages passed = new PassedPages();
         /** Whether the reader needs no further page. */
         private volatile boolean isRead;
 
@@ -67,6 +75,11 @@ abstract class Pages {
 
     /** Returns the generation in which a page was written. */
     abstract long generationOf(long place);
+
+    /** Moves a page to a later generation. Only pages that {@linkplain #areInMemory are in memory} are moved. */
+    void setGeneration(long place, long generation) {
+        throw new UnsupportedOperationException();
+    }
 
     /** Ends the present generation and returns it. */
     abstract long endGeneration();
@@ -217,6 +230,11 @@ abstract class Pages {
         hold.isRead = true;
     }
 
+    /** Returns the receiver of the pages that the only reader of a state never reads again. Threads: that reader. */
+    final LongConsumer passing(Hold hold) {
+        return areInMemory() ? hold.passed::add : place -> {};
+    }
+
     /** Ends the holds whose readers have ended. */
     final void closeRead() {
         holds.stream().filter(hold -> hold.isRead).toList().forEach(this::close);
@@ -228,10 +246,10 @@ abstract class Pages {
     }
 
     final boolean isTidy() {
-        return closed.isEmpty();
+        return closed.isEmpty() && (holds.isEmpty() || !holds.get(0).passed.hasBatch());
     }
 
-    /** Frees pages of closed frozen states. Returns the steps that are left. */
+    /** Frees pages that frozen states no longer need. Returns the steps that are left. */
     final int tidy(int maxSteps) {
         int steps = maxSteps;
         while (steps > 0 && !closed.isEmpty()) {
@@ -249,6 +267,21 @@ abstract class Pages {
             if (hold.released.isEmpty()) {
                 closed.removeFirst();
             }
+        }
+        return holds.isEmpty() ? steps : takePassed(holds.get(0), steps);
+    }
+
+    /** Only for the oldest state, because an older one may hold the same pages. Later states and the savepoint still hold them. */
+    private int takePassed(Hold hold, int maxSteps) {
+        int steps = maxSteps;
+        for (long[] batch; steps > 0 && (batch = hold.passed.take()) != null; steps -= Math.min(steps, batch.length)) {
+            for (long place : batch) {
+                setGeneration(place, hold.generation + 1);
+            }
+            hold.released.removeSome(
+                    CHECKS_PER_PASSED_PAGE * batch.length,
+                    place -> generationOf(place) > hold.generation,
+                    this::freeKept);
         }
         return steps;
     }

@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.engine;
 
 import java.util.function.LongConsumer;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** A stack of places that grows in small steps, because a copy of millions of places would take too long. */
@@ -10,6 +11,11 @@ final class PlaceList {
 
     private @Nullable Part last;
     private long size;
+
+    /** {@link #removeSome} continues below this index of this part. */
+    private @Nullable Part checked;
+
+    private int checkedFrom;
 
     private static final class Part {
         final long[] places;
@@ -44,6 +50,24 @@ final class PlaceList {
         for (Part part = last; part != null; part = part.previous) {
             for (int i = 0; i < part.used; i++) {
                 visitor.accept(part.places[i]);
+            }
+        }
+    }
+
+    /** Checks up to {@code count} places, and removes those that match. The next call continues there. The order of the places changes. */
+    void removeSome(int count, LongPredicate matches, LongConsumer removed) {
+        for (long left = Math.min(count, size); left > 0; left--) {
+            Part part = checked;
+            while (part == null || Math.min(checkedFrom, part.used) == 0) {
+                part = part == null ? last : part.previous;
+                checkedFrom = MAX_PART_PLACES;
+            }
+            checked = part;
+            checkedFrom = Math.min(checkedFrom, part.used) - 1;
+            long place = part.places[checkedFrom];
+            if (matches.test(place)) {
+                part.places[checkedFrom] = remove();
+                removed.accept(place);
             }
         }
     }

@@ -16,7 +16,7 @@ class SavepointTest {
     private static final int ROUNDS = 120;
 
     /** Runs some commands under a savepoint. Returns the model of the state afterwards. */
-    private static RandomCommands round(RandomCommands commands) {
+    static RandomCommands round(RandomCommands commands) {
         Engine engine = commands.engine;
         Random random = commands.random;
         RandomCommands before = commands.continueWith(engine, random);
@@ -42,7 +42,7 @@ class SavepointTest {
         return keeps ? commands : before;
     }
 
-    private static void clear(Engine engine, RandomCommands commands) {
+    static void clear(Engine engine, RandomCommands commands) {
         for (int i = 0; i < RandomCommands.DATABASES; i++) {
             engine.begin(i, commands.index + 1, commands.timeMs).clear();
         }
@@ -61,8 +61,11 @@ class SavepointTest {
         PageEngine engine = new PageEngine();
         RandomCommands commands = new RandomCommands(engine, new Random(seed), seed % 2 == 0 ? 20 : 300);
         for (int i = 0; i < ROUNDS / 10; i++) {
+            byte[] before;
+            try (Engine.Frozen same = engine.freeze()) {
+                before = bytesOf(same);
+            }
             Engine.Frozen frozen = engine.freeze();
-            byte[] before = bytesOf(frozen);
             for (int j = 0; j < 10; j++) {
                 commands = round(commands);
                 if (j == 5) {
