@@ -44,6 +44,9 @@ final class HeapPages extends Pages {
     private long countedOldBytes;
     /** The free bytes that the last compaction has left, or fewer. */
     private long leftBytes;
+
+    /** The same if no write had disturbed it. */
+    private long leastLeftBytes;
     /** The difference between two generations. */
     private final long step;
 
@@ -158,6 +161,7 @@ final class HeapPages extends Pages {
         countedBytes = usedBytes();
         countedOldBytes = oldBytes();
         leftBytes = Math.min(leftBytes, freeBytes());
+        leastLeftBytes = Math.min(leastLeftBytes, freeBytes());
         long returnable = returnableBytes() > countedBytes / LEAST_COMPACTED_PART ? returnableBytes() : 0;
         room.count(countedBytes - countedOldBytes, freeBytes() - returnable, countedOldBytes + returnable);
     }
@@ -176,12 +180,14 @@ final class HeapPages extends Pages {
         long returnable = returnableBytes();
         return returnable > usedBytes() / COMPACTED_PART
                 || returnable > usedBytes() / LEAST_COMPACTED_PART && room.isShort()
-                || returnable > Math.max(usedBytes() / LEAST_COMPACTED_PART, LEAST_COMPACTED_BYTES) && isResting;
+                || isResting
+                        && freeBytes() - leastLeftBytes
+                                > Math.max(usedBytes() / LEAST_COMPACTED_PART, LEAST_COMPACTED_BYTES);
     }
 
     @Override
     void beginCompaction() {
-        slabs.chooseSparse();
+        leastLeftBytes = freeBytes() - slabs.chooseSparse();
     }
 
     @Override

@@ -248,9 +248,9 @@ final class Slabs {
         }
     }
 
-    /** Chooses the emptiest slabs, as many as the others have room for. They get no further values until {@link #keepSparse}. */
-    void chooseSparse() {
-        Arrays.stream(classes).forEach(SizeClass::chooseSparse);
+    /** Chooses the emptiest slabs, as many as the others have room for, and returns their bytes. They get no further values until {@link #keepSparse}. */
+    long chooseSparse() {
+        return Arrays.stream(classes).mapToLong(SizeClass::chooseSparse).sum();
     }
 
     /** Uses the chosen slabs again that have not become empty. */
@@ -381,7 +381,7 @@ final class Slabs {
             return slab;
         }
 
-        void chooseSparse() {
+        long chooseSparse() {
             if (current != null && !current.isFull()) {
                 withRoom.add(current);
             }
@@ -401,6 +401,7 @@ final class Slabs {
                     sparse.add(slab);
                 }
             }
+            return sparse.stream().mapToLong(slab -> slab.bytes.length).sum();
         }
 
         void keepSparse() {

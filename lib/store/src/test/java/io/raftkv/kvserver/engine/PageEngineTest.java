@@ -163,6 +163,25 @@ class PageEngineTest {
         assertThat(engine.freeBytes()).isLessThan(engine.heapBytes() / 40);
     }
 
+    /** The last pass beside the deletions has left most free slots behind. */
+    @Test
+    void givesBackWhatWasDeletedDuringACompaction() {
+        PageEngine engine = new PageEngine();
+        for (int i = 0; i < 30_000; i++) {
+            engine.begin(0, 1, 0).set(Key.of("k" + i), new byte[900]);
+        }
+        for (int i = 0; i < 30_000; i += 3) {
+            engine.begin(0, 2, 0).remove(Key.of("k" + i));
+        }
+        assertThat(engine.tidy(1_000)).isTrue();
+        for (int i = 1; i < 30_000; i += 3) {
+            engine.begin(0, 3, 0).remove(Key.of("k" + i));
+        }
+
+        while (engine.tidy(1_000)) {}
+        assertThat(engine.freeBytes()).isLessThan(engine.heapBytes() / 8);
+    }
+
     /** Commands change the trees between the steps of the passes, and read the pages that have moved. */
     @ParameterizedTest
     @ValueSource(longs = {1, 2})
