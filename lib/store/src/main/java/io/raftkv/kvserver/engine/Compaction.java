@@ -69,7 +69,7 @@ final class Compaction {
 
     private void visit(Database current) {
         if (!deadlinesDone) {
-            if (rank < current.expiring) {
+            if (rank < reader.count(current.deadlines)) {
                 rows.at(current.deadlines, rank);
                 rank += rows.compact();
                 current.deadlines = rows.root();

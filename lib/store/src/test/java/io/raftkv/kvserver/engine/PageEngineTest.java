@@ -182,6 +182,30 @@ class PageEngineTest {
         assertThat(engine.freeBytes()).isLessThan(engine.heapBytes() / 8);
     }
 
+    /** These keys have rows in the tree of deadlines, but do not count as expiring. A pass that missed these rows would repeat forever. */
+    @Test
+    void aCompactionMovesTheDeadlinesOfFieldsAndEnds() {
+        PageEngine engine = new PageEngine();
+        int keys = 20_000;
+        String prefix = "k".repeat(400);
+        for (int i = 0; i < keys; i++) {
+            Rows hash = engine.begin(0, 1, 0).create(Key.of(prefix + i), Type.HASH);
+            hash.put(new byte[1], new byte[1]);
+            hash.setTimes(new FieldTimes(1_000 + i, 1_000 + i));
+        }
+        for (int i = 0; i < keys; i++) {
+            if (i % 100 >= 20) {
+                engine.begin(0, 2, 0).remove(Key.of(prefix + i));
+            }
+        }
+
+        engine.tidy(0); // The shard rests from the next call on.
+        for (int calls = 0; engine.tidy(50_000); calls++) {
+            assertThat(calls).as("calls of tidy").isLessThan(100);
+        }
+        assertThat(engine.freeBytes()).isLessThan(engine.heapBytes() / 4);
+    }
+
     /** Commands change the trees between the steps of the passes, and read the pages that have moved. */
     @ParameterizedTest
     @ValueSource(longs = {1, 2})
