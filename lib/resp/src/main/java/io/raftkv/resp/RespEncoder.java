@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the connection's loop.
  */
 final class RespEncoder {
-    // Size at which a buffer is passed on. Small enough for the thread-local caches of the pooled allocator.
-    private static final int FULL_BYTES = 32 * 1024;
+    // Size at which a buffer is passed on. Buffers grow by doubling, and the OutputBudget counts only their content.
+    // So longer writes are divided here, and a short one still fits below the power of two.
+    private static final int FULL_BYTES = 32 * 1024 - 128;
     private static final int FIRST_BYTES = 1024;
     private static final int FIRST_HEAP_BYTES = 64;
     // From this size on, a separate buffer is cheaper than a copy.
@@ -149,7 +150,8 @@ final class RespEncoder {
             return;
         }
         if (bytes.length < LARGE_BULK_BYTES) {
-            out().writeBytes(bytes);
+            writeGathered();
+            write(bytes, bytes.length);
         } else {
             writeGathered();
             drain();
@@ -204,7 +206,12 @@ final class RespEncoder {
 
     /** Copies encoded bytes, and leaves their buffer as it is. */
     void copy(ByteBuf encoded) {
-        out().writeBytes(encoded, encoded.readerIndex(), encoded.readableBytes());
+        for (int at = encoded.readerIndex(); at < encoded.writerIndex(); ) {
+            ByteBuf out = out();
+            int part = Math.min(encoded.writerIndex() - at, FULL_BYTES - out.readableBytes());
+            out.writeBytes(encoded, at, part);
+            at += part;
+        }
     }
 
     private void push(RespValue.Push push) {
@@ -357,8 +364,17 @@ final class RespEncoder {
 
     private void writeGathered() {
         if (gatheredBytes > 0) {
-            buffer().writeBytes(gathered, 0, gatheredBytes);
+            write(gathered, gatheredBytes);
             gatheredBytes = 0;
+        }
+    }
+
+    private void write(byte[] bytes, int length) {
+        for (int at = 0; at < length; ) {
+            ByteBuf out = buffer();
+            int part = Math.min(length - at, FULL_BYTES - out.readableBytes());
+            out.writeBytes(bytes, at, part);
+            at += part;
         }
     }
 

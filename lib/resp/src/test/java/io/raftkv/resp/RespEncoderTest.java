@@ -17,6 +17,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RespEncoderTest {
     private static final UnpooledByteBufAllocator HEAP = new UnpooledByteBufAllocator(false);
@@ -40,6 +42,30 @@ class RespEncoderTest {
         for (long value : new long[] {0, 9, 10, -1, 1234567890123L, Long.MAX_VALUE, Long.MIN_VALUE}) {
             assertThat(encode(2, integer(value))).isEqualTo(":" + value + "\r\n");
         }
+    }
+
+    /** The budget of a server counts the content of buffers, and the process pays for their capacity. */
+    @ParameterizedTest
+    @ValueSource(ints = {30, 1_000, 11_000, 16_383})
+    void fillsTheBuffersOfALongReply(int valueBytes) {
+        List<ByteBuf> parts = new ArrayList<>();
+        RespEncoder encoder = new RespEncoder(HEAP, parts::add);
+        RespValue value = RespValue.bulk(new byte[valueBytes]);
+        ByteBuf encoded = Unpooled.wrappedBuffer(value.toBytes());
+        int count = 100_000 / encoded.readableBytes();
+
+        encoder.value(array(Collections.nCopies(count, value)));
+        for (int i = 0; i < count; i++) {
+            encoder.copy(encoded);
+        }
+
+        assertThat(parts).hasSizeGreaterThan(4).allSatisfy(part -> assertThat(part.writableBytes())
+                .isLessThan(part.capacity() / 100));
+        encoder.drain();
+        assertThat(TestBytes.text(Unpooled.wrappedBuffer(parts.toArray(ByteBuf[]::new))))
+                .isEqualTo("*" + count + "\r\n"
+                        + ("$" + valueBytes + "\r\n" + "\0".repeat(valueBytes) + "\r\n").repeat(2 * count));
+        parts.forEach(ByteBuf::release);
     }
 
     @Test
@@ -112,7 +138,7 @@ class RespEncoderTest {
             encoder.ok();
         }
         encoder.drain();
-        assertThat(parts).hasSizeGreaterThan(10).allMatch(part -> part.capacity() <= 64 * 1024);
+        assertThat(parts).hasSizeGreaterThan(4).allMatch(part -> part.capacity() <= 64 * 1024);
         parts.forEach(ByteBuf::release);
     }
 
