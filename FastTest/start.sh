@@ -302,9 +302,9 @@ build() {
 if [ -d "$here/cli/src" ]; then
     find_jdk || { install_jdk && find_jdk; } || fail "the JDK that was installed is not in /usr/lib/jvm"
     if stale; then build; fi
-    # Halves the time of every start from now on; nothing depends on it.
-    "$raftkv" make-archive </dev/null >/dev/null 2>&1 || say "no class archive could be made; starts take longer"
 fi
+# Halves the time of every start from now on; nothing depends on it.
+"$raftkv" make-archive >/dev/null 2>&1 || say "no class archive could be made; starts take longer"
 
 # The servers share this machine. None of them may take the whole heap that -Xmx allows at its start.
 RAFTKV_JAVA_OPTS="-XX:-AlwaysPreTouch ${RAFTKV_JAVA_OPTS:-}" && export RAFTKV_JAVA_OPTS

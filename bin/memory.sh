@@ -21,6 +21,10 @@ elastic="-Draftkv.heap.elastic=true -XX:MaxNewSize=200m -XX:MinHeapFreeRatio=30 
     -XX:GCTimeRatio=3 -XX:G1ExpandByPercentOfAvailable=0 -XX:G1ReservePercent=5 -XX:-G1UseAdaptiveIHOP -XX:InitiatingHeapOccupancyPercent=88
     -XX:G1MixedGCLiveThresholdPercent=95 -XX:G1HeapWastePercent=1 -XX:G1MixedGCCountTarget=4"
 
+# For a node in a small container. The optimizing compiler alone can take 60 MiB, and code that runs only during the start 5 MiB. At their own
+# address, archived classes stay pages of a file, which the system can drop.
+frugal="-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=10 -XX:ParallelGCThreads=2 -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0"
+
 has_largest=false has_initial=false has_tuning=false size_flags=
 note_options() { # the text of variables or of a file
     for option in $1; do
@@ -59,18 +63,18 @@ heap_flags() { # command, MiB of heap that maxmemory needs
     memory=${sizes% *} initial=${sizes#* }
     heap=$((memory / 4)) least=256
     if [ "$1" = node ] && [ "$memory" -gt 0 ]; then
-        outside=200 # For code, threads and buffers. A twentieth is for the tables of the collector.
+        outside=176 # For classes, code and threads.
         if [ "$memory" -lt 448 ]; then
-            outside=100
-            echo -XX:TieredStopAtLevel=1 # The optimizing compiler alone can take 60 MiB.
+            outside=88
+            echo "$frugal"
         fi
-        room=$((memory - memory / 20 - outside))
+        room=$(((memory - outside) * 6 / 7)) # Unread replies take an eighth of the heap's size, and the tables of the collector a 24th.
         heap=$(($2 > 144 ? $2 : 144))
         heap=$((heap < room ? heap : room))
         heap=$((heap > memory / 2 ? heap : memory / 2))
         heap=$((heap > initial ? heap : initial))
         missing=$((($2 > heap ? $2 : heap) - room))
-        [ $missing -le 0 ] || echo "-Draftkv.missing.mib=$((missing * 20 / 19 + 1))"
+        [ $missing -le 0 ] || echo "-Draftkv.missing.mib=$((missing * 7 / 6 + 1))"
         echo "-Xmx${heap}m"
         least=48 # An idle process touches all of its young generation in time.
     fi
