@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.plain;
 
+import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.script.ScriptRights;
 import java.util.List;
@@ -33,16 +34,29 @@ public final class TryOdds {
         if (commands.isEmpty()) {
             return NO_TRY;
         }
-        int hash = hashOf(commands.get(0));
+        Queued first = commands.get(0);
+        int hash = hashOf(first.command(), first.args());
         if (commands.size() > 1) {
-            hash = 31 * hash + hashOf(commands.get(commands.size() - 1));
+            Queued last = commands.get(commands.size() - 1);
+            hash = 31 * hash + hashOf(last.command(), last.args());
         }
+        int kind = kindIfDue(hash);
+        return kind != NO_TRY && isSmall(commands) ? kind : NO_TRY;
+    }
+
+    /** Like {@link #choose(List)}, for one command. */
+    public int choose(Command command, byte[][] args) {
+        int kind = kindIfDue(hashOf(command, args));
+        return kind != NO_TRY && isSmall(List.of(new Queued(0, command, args))) ? kind : NO_TRY;
+    }
+
+    private int kindIfDue(int hash) {
         int kind = hash * 0x9E3779B9 >>> Integer.SIZE - KIND_BITS;
         if (skips[kind] > 0) {
             skips[kind]--;
             return NO_TRY;
         }
-        return isSmall(commands) ? kind : NO_TRY;
+        return kind;
     }
 
     /** Notes the end of a try. */
@@ -52,12 +66,11 @@ public final class TryOdds {
         skips[kind] = (short) Math.min(MAX_SKIPPED, (1 << count) >> FREE_FAILURES + 1);
     }
 
-    private static int hashOf(Queued queued) {
-        byte[][] args = queued.args();
+    private static int hashOf(Command command, byte[][] args) {
         // The options of a command decide whether it has a condition.
-        int hash = 31 * queued.command().number() + Math.min(args.length, Byte.SIZE);
-        if (queued.command().isScript()) {
-            byte[] script = args[ScriptRights.hasRights(queued.command()) ? ScriptRights.ADDED + 1 : 1];
+        int hash = 31 * command.number() + Math.min(args.length, Byte.SIZE);
+        if (command.isScript()) {
+            byte[] script = args[ScriptRights.hasRights(command) ? ScriptRights.ADDED + 1 : 1];
             hash += script.length;
             for (int i = 0; i < Math.min(script.length, SCRIPT_BYTES); i++) {
                 hash = 31 * hash + script[i];

@@ -94,7 +94,7 @@ public final class ClusterRoute implements Route {
             }
             int slot = keys.length == 0 ? table.ledSlot() : keys[0].hashSlot();
             ShardWrite write = shards.writes.command(command, args, slot, keys, null);
-            tries.command(client, new Queued(0, command, args), write, reply);
+            tries.command(client, command, args, write, reply);
         } else {
             ShardRead read =
                     new DataRead(command, new Args(args, level).withKey(command.firstKey(args), keys[0]), statistics);

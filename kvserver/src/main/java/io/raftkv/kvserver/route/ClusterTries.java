@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.route;
 
+import io.raftkv.kvserver.command.Command;
 import io.netty.channel.EventLoop;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Queued;
@@ -33,8 +34,14 @@ final class ClusterTries {
         this.shards = shards;
     }
 
-    void command(ClientState client, Queued command, ShardWrite write, Reply reply) throws CommandException {
-        submit(client, List.of(), List.of(command), replies -> replies.asList().get(0), write, null, reply);
+    void command(ClientState client, Command command, byte[][] args, ShardWrite write, Reply reply) throws CommandException {
+        int kind = mayTry(client, reply) ? odds(reply).choose(command, args) : TryOdds.NO_TRY;
+        if (kind == TryOdds.NO_TRY) {
+            shards.writeInOrder(write, reply);
+        } else {
+            List<Queued> commands = List.of(new Queued(0, command, args));
+            tryFirst(kind, List.of(), commands, replies -> replies.asList().get(0), write, null, reply);
+        }
     }
 
     /** @param forwarding see {@link LocalShards#writeInOrder} */
@@ -46,11 +53,23 @@ final class ClusterTries {
             @Nullable Forwarding forwarding,
             Reply reply)
             throws CommandException {
-        submit(client, watched, commands, UnaryOperator.identity(), write, forwarding, reply);
+        int kind = mayTry(client, reply) ? odds(reply).choose(commands) : TryOdds.NO_TRY;
+        if (kind == TryOdds.NO_TRY) {
+            shards.writeInOrder(write, forwarding, reply);
+        } else {
+            tryFirst(kind, watched, commands, UnaryOperator.identity(), write, forwarding, reply);
+        }
     }
 
-    private void submit(
-            ClientState client,
+    private boolean mayTry(ClientState client, Reply reply) {
+        return client.order.isIdle()
+                && !reply.connection().hasFurtherInput()
+                && client.tracked == null
+                && Feature.TRIED_WRITES.isIn(shards.levels.level());
+    }
+
+    private void tryFirst(
+            int kind,
             List<Watched> watched,
             List<Queued> commands,
             UnaryOperator<RespValue> toReply,
@@ -58,15 +77,6 @@ final class ClusterTries {
             @Nullable Forwarding forwarding,
             Reply reply)
             throws CommandException {
-        boolean mayTry = client.order.isIdle()
-                && !reply.connection().hasFurtherInput()
-                && client.tracked == null
-                && Feature.TRIED_WRITES.isIn(shards.levels.level());
-        int kind = mayTry ? odds(reply).choose(commands) : TryOdds.NO_TRY;
-        if (kind == TryOdds.NO_TRY) {
-            shards.writeInOrder(write, forwarding, reply);
-            return;
-        }
         ShardTask task = shards.writes.tried(
                 write.shard(), write.hashSlot(), watched, commands, LocalShards.UNKNOWN_REPLY_BYTES);
         Reply result = new ForwardedReply(reply) {

@@ -74,7 +74,7 @@ final class ShardReads {
         View view = view(request, group.clusterTimeMs());
         engine.limitDiskReads(true);
         try {
-            boolean isRead = tried.looksLikeRead(state.log(), view);
+            boolean isRead = tried.looksLikeRead(state, view);
             if (engine.readAheadOfLog()) {
                 tried.forgetResult();
             }

@@ -332,7 +332,7 @@ class ReplicasAndModelTest {
         }
 
         private RespValue attempt(List<Watched> watched, List<Queued> commands) {
-            return new WriteTry(first.log, first.engine.read(0, timeMs), LEVEL).run(watched, commands, Long.MAX_VALUE);
+            return new WriteTry(first.log, (PageEngine) first.engine, first.engine.read(0, timeMs), LEVEL).run(watched, commands, Long.MAX_VALUE);
         }
 
         private void apply(String text, Bytes proposed) throws IOException {

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.shard.request;
 
+import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.kvserver.apply.WriteTry;
 import io.raftkv.kvserver.command.Queued;
@@ -25,7 +26,7 @@ public final class TriedWrite implements ShardRead {
     private final int level;
     private final long maxReplyBytes;
 
-    private @Nullable CommandLog log;
+    private @Nullable ShardStateMachine state;
     /** Null if there is no result that may be used again. */
     private @Nullable WriteTry last;
 
@@ -39,8 +40,8 @@ public final class TriedWrite implements ShardRead {
     }
 
     /** Returns whether the writes change nothing in a state that may be outdated. */
-    public boolean looksLikeRead(CommandLog ofShard, View view) {
-        log = ofShard;
+    public boolean looksLikeRead(ShardStateMachine ofShard, View view) {
+ state = ofShard;
         run(view);
         return result != NEEDS_LOG;
     }
@@ -51,7 +52,7 @@ public final class TriedWrite implements ShardRead {
     }
 
     private WriteTry run(View view) {
-        WriteTry attempt = new WriteTry(Objects.requireNonNull(log), view, level);
+        WriteTry attempt = Objects.requireNonNull(state).newTry(view, level);
         result = Objects.requireNonNullElse(attempt.run(watched, commands, maxReplyBytes), NEEDS_LOG);
         last = attempt;
         return attempt;

@@ -1,5 +1,7 @@
 package io.raftkv.kvserver.shard.state;
 
+import io.raftkv.kvserver.engine.View;
+import io.raftkv.kvserver.apply.WriteTry;
 import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.kvserver.apply.LongWork;
 import io.raftkv.kvserver.apply.Observers;
@@ -213,6 +215,11 @@ public final class ShardStateMachine implements StateMachine {
     /** Returns the current engine. A received snapshot replaces it. */
     public Engine engine() {
         return engine;
+    }
+
+    /** Begins a try in the database and at the time of a view of the present state. */
+    public WriteTry newTry(View present, int level) {
+        return new WriteTry(log(), engine, present, level);
     }
 
     /** Returns the receivers of the changes of later entries. */

@@ -1,5 +1,8 @@
 package io.raftkv.kvserver.apply;
 
+import io.raftkv.kvserver.engine.Tx;
+import io.raftkv.kvserver.command.Args;
+import io.raftkv.kvserver.command.Command;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;
@@ -73,16 +76,26 @@ public final class CallCounts {
     }
 
     /** A script has ended. If it passes on the error of its last command, that counts once, as the reply. */
-    void scriptEnded(RespValue reply) {
+    private void scriptEnded(RespValue reply) {
         if (reply instanceof RespValue.Error error && error.code().equals(lastError)) {
             errors.merge(error.code(), -1L, Long::sum);
         }
         lastError = null;
     }
 
-    void looked(long found, long missed) {
-        hits += found;
-        misses += missed;
+    /** Runs the function of a command, and counts the keys that a read has found and missed. */
+    RespValue run(Command command, Tx tx, Args args) {
+        long lookupsBefore = tx.lookups();
+        long hitsBefore = tx.hits();
+        RespValue reply = command.run(tx, args);
+        if (command.isCountedRead()) {
+            long found = tx.hits() - hitsBefore;
+            hits += command.hits(found);
+            misses += command.misses(tx.lookups() - lookupsBefore, found);
+        } else if (command.isScript()) {
+            scriptEnded(reply);
+        }
+        return reply;
     }
 
     boolean isEmpty() {

@@ -288,15 +288,8 @@ sealed class Execution permits EarlyExecution, PartExecution {
             observer.executing(call.database(), command, call.args(), timeMs());
         }
         Tx tx = engine.begin(call.database(), entry.index(), timeMs(), maxSteps);
-        long lookups = tx.lookups();
-        long hits = tx.hits();
-        RespValue reply = command.run(tx, argsOf(call));
-        if (command.isCountedRead()) {
-            log.counts.looked(command.hits(tx.hits() - hits), command.misses(tx.lookups() - lookups, tx.hits() - hits));
-        } else if (command.isScript()) {
-            log.counts.scriptEnded(reply);
-        }
-        engine.end();
+        RespValue reply = log.counts.run(command, tx, argsOf(call));
+engine.end();
         return reply;
     }
 

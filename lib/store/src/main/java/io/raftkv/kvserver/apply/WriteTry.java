@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.apply;
 
+import io.raftkv.kvserver.engine.PageEngine;
 import io.raftkv.access.MissingRight;
 import io.raftkv.access.User;
 import io.raftkv.kvserver.command.Args;
@@ -42,8 +43,8 @@ public final class WriteTry {
 
     private final int place;
 
-    /** @param view the present state, see {@link View#forTry} */
-    public WriteTry(CommandLog log, View view, int level) {
+    /** @param read a view of the present state of {@code engine}. The try has its database and its time */
+    public WriteTry(CommandLog log, PageEngine engine, View read, int level) {
         CommandLog.ScriptListener ofEntries = log.scriptListener();
         this.log = log;
         this.level = level;
@@ -51,7 +52,7 @@ public final class WriteTry {
         this.index = log.lastIndex();
         this.place = log.place;
         meter.begin(WriteAttempts.QUICK_STEPS, WriteAttempts.QUICK_BYTES);
-        this.tx = view.forTry(meter);
+        this.tx = engine.forTry(read.database(), read.timeMs(), meter);
     }
 
     /**
@@ -98,14 +99,10 @@ public final class WriteTry {
         tx.select(call.database());
         tx.beginLookups();
         meter.step(1);
-        long lookups = tx.lookups();
-        long hits = tx.hits();
         RespValue reply =
-                command.run(tx, new Args(call.args(), level, 0, calls, WriteAttempts.QUICK_BYTES, isInScript));
+                counts.run(command, tx, new Args(call.args(), level, 0, calls, WriteAttempts.QUICK_BYTES, isInScript));
         if (reply.isError()) {
             throw LimitException.CHANGE; // It may be due to the small limits of a try.
-        } else if (command.isCountedRead()) {
-            counts.looked(command.hits(tx.hits() - hits), command.misses(tx.lookups() - lookups, tx.hits() - hits));
         }
         return reply;
     }

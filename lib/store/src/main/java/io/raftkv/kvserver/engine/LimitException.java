@@ -9,7 +9,7 @@ public final class LimitException extends RuntimeException {
     /** The write needs more memory than its {@link Meter} allows. */
     public static final LimitException BYTES = new LimitException("OOM too many bytes");
 
-    /** A try has met something that only the log may do, see {@link View#forTry}. */
+    /** A try has met something that only the log may do, see {@link PageEngine#forTry}. */
     public static final LimitException CHANGE = new LimitException("ERR the write needs the log");
 
     private static final long serialVersionUID = 1L;

@@ -27,7 +27,7 @@ public final class PageEngine implements Engine {
     private final Deadlines deadlines;
     private final Totals totals = new Totals();
     private final KeyspaceTx tx;
-    private final KeyspaceView view;
+    private final TryingView view;
 
     private final SortedMap<Integer, Database> databases = new TreeMap<>();
     /** The database of the last command. */
@@ -258,6 +258,13 @@ public final class PageEngine implements Engine {
     @Override
     public View readAll(int database, long timeMs) {
         return read(database, timeMs, KeyspaceView.NO_LIMIT);
+    }
+
+    /** Like {@link #read}, as a transaction within the limits of a meter. It throws {@link LimitException#CHANGE} in place of any change. */
+    public Tx forTry(int database, long timeMs, Meter meter) {
+        read(database, timeMs);
+        view.steps.meter = meter;
+        return view;
     }
 
     private View read(int database, long timeMs, long maxSteps) {

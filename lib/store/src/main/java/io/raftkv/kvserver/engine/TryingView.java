@@ -8,11 +8,7 @@ final class TryingView extends KeyspaceView implements Tx {
         super(pages, paths);
     }
 
-    @Override
-    public Tx forTry(Meter meter) {
-        steps.meter = meter;
-        return this;
-    }
+    
 
     @Override
     public KeyUsage.@Nullable Source usageSource() {

@@ -167,15 +167,6 @@ public interface View {
      */
     default void lookAhead(long[] positions, int count) {}
 
-    /**
-     * Returns this view as a transaction that throws {@link LimitException#CHANGE} in place of any change. Only for {@link Engine#read}.
-     *
-     * @param meter limits the view from now on
-     */
-    default Tx forTry(Meter meter) {
-        throw new UnsupportedOperationException("only the present state can be tried");
-    }
-
     /** Lets {@link #lookups} count the key of the last call again, because another command asks for it. */
     default void beginLookups() {}
 }
