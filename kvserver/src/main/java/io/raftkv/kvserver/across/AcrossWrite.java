@@ -10,6 +10,7 @@ import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.plain.AcrossWork;
 import io.raftkv.kvserver.plain.ShardClient;
+import io.raftkv.kvserver.plain.TryOdds;
 import io.raftkv.kvserver.shard.SessionToken;
 import io.raftkv.protocol.ErrorCode;
 import io.raftkv.protocol.WrongShard;
@@ -87,11 +88,36 @@ final class AcrossWrite {
             result.accept(SPANS_SHARDS);
         } else if (plan.hasMovedKeys()) {
             result.accept(RespValue.nullArray());
+        } else if (shares.size() == 1 && !hasConflicted && errand.refusals() == 0) {
+            tryFirst(plan, shares);
         } else {
-            errand.shards
-                    .client(shares.get(shares.size() - 1).shard())
-                    .takeTurn(errand.reply, turn -> new Attempt(plan, shares, turn).lockNext(), result);
+            propose(plan, shares);
         }
+    }
+
+    /** Executes the writes of one shard as a read if they are likely to change nothing (docs/adr/0053). */
+    private void tryFirst(Plan plan, List<Share> shares) {
+        Share only = shares.get(0);
+        ShardClient leader = errand.shards.client(only.shard());
+        int kind = leader.chooseTry(only.commands());
+        if (kind == TryOdds.NO_TRY) {
+            propose(plan, shares);
+            return;
+        }
+        AcrossWork work = new AcrossWork.Try(leader.smallReplyBytes(), errand.database, watched, only.commands());
+        leader.attempt(kind, work, errand.reply, () -> propose(plan, shares), value -> {
+            if (errand.learns(value)) {
+                errand.follow(this::start, result);
+            } else {
+                result.accept(value);
+            }
+        });
+    }
+
+    private void propose(Plan plan, List<Share> shares) {
+        errand.shards
+                .client(shares.get(shares.size() - 1).shard())
+                .takeTurn(errand.reply, turn -> new Attempt(plan, shares, turn).lockNext(), result);
     }
 
     private final class Attempt {

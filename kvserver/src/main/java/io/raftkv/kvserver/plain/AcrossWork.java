@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.plain;
 
+import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.apply.Sharing;
 import io.raftkv.kvserver.apply.TransactionId;
 import io.raftkv.kvserver.apply.TransactionPart;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * PART session sequence waits ms terms count watched* command*   executes or locks a part of a transaction
+ * TRYPART bytes database count watched* command*                 executes writes as a read, if they change nothing
  * FINISH commits id                                              ends a lock
  * FORGET id*                                                     drops commits at their home
  * SETTLE id                                                      returns 1 if the home has committed; otherwise it never will
@@ -99,6 +101,19 @@ public sealed interface AcrossWork extends ShardWork {
                 throw WorkReader.malformed();
             }
             return new Terms(id, shards, patienceMs, database, isPipeline);
+        }
+    }
+
+    /**
+     * Like {@link ShardWork.Try}, for writes whose only part is in this shard.
+     *
+     * @param database see {@link Terms#database}
+     */
+    record Try(long mostBytes, int database, List<Watched> watched, List<Queued> commands) implements AcrossWork {
+        @Override
+        public void writeTo(WorkWriter out) {
+            out.text("TRYPART").number(mostBytes).number(database).watched(watched);
+            out.commands(commands);
         }
     }
 
@@ -202,6 +217,12 @@ public sealed interface AcrossWork extends ShardWork {
         AcrossWork work =
                 switch (CommandSpec.lowerCase(in.next())) {
                     case "part" -> Part.read(in);
+                    case "trypart" ->
+                        new Try(
+                                in.number(Read.SMALL_BYTES),
+                                (int) in.number(PlainDatabases.COUNT - 1),
+                                in.watched(true),
+                                in.commandsOfClusterKeys());
                     case "finish" -> new Finish(in.flag(), in.id());
                     case "forget" -> {
                         List<TransactionId> ids = new ArrayList<>();

@@ -145,16 +145,36 @@ public final class ShardClient {
     /** Executes writes as a read if they are likely to change nothing, and otherwise once. */
     private void tryFirst(
             List<Watched> watched, List<Queued> commands, NumberedWork work, Reply reply, Consumer<RespValue> result) {
-        int kind = link.mayTry() ? odds.choose(commands) : TryOdds.NO_TRY;
+        int kind = chooseTry(commands);
         if (kind == TryOdds.NO_TRY) {
             once(work, reply, result);
-            return;
+        } else {
+            attempt(
+                    kind,
+                    new ShardWork.Try(smallReplyBytes(), watched, commands),
+                    reply,
+                    () -> once(work, reply, result),
+                    result);
         }
-        look(new ShardWork.Try(smallReplyBytes(), watched, commands), reply, value -> {
+    }
+
+    /** See {@link TryOdds#choose}. */
+    public int chooseTry(List<Queued> commands) {
+        return link.mayTry() ? odds.choose(commands) : TryOdds.NO_TRY;
+    }
+
+    /**
+     * Tries writes that have no number in a session yet.
+     *
+     * @param kind from {@link #chooseTry}
+     * @param inLog called instead of {@code result} if the writes need the log
+     */
+    public void attempt(int kind, ShardWork work, Reply reply, Runnable inLog, Consumer<RespValue> result) {
+        look(work, reply, value -> {
             boolean needsLog = value.equals(TriedWrite.NEEDS_LOG);
             odds.note(kind, !needsLog);
             if (needsLog) {
-                once(work, reply, result);
+                inLog.run();
             } else {
                 result.accept(value);
             }

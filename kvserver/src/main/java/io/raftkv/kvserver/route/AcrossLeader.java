@@ -65,6 +65,8 @@ final class AcrossLeader {
             part(group, part, reply);
         } else if (work instanceof AcrossWork.Look look) {
             look(group, look, cache, reply);
+        } else if (work instanceof AcrossWork.Try tried) {
+            shards.submit(shards.writes.tried(shard, tried), reply);
         } else if (work instanceof AcrossWork.Finish finish) {
             end(shard, AcrossEntries.finish(finish.id(), finish.commits()), reply);
         } else if (work instanceof AcrossWork.Forget forget) {

@@ -1,7 +1,7 @@
 package io.raftkv.kvserver.route;
 
-import io.raftkv.kvserver.command.Command;
 import io.netty.channel.EventLoop;
+import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.Watched;
@@ -34,7 +34,8 @@ final class ClusterTries {
         this.shards = shards;
     }
 
-    void command(ClientState client, Command command, byte[][] args, ShardWrite write, Reply reply) throws CommandException {
+    void command(ClientState client, Command command, byte[][] args, ShardWrite write, Reply reply)
+            throws CommandException {
         int kind = mayTry(client, reply) ? odds(reply).choose(command, args) : TryOdds.NO_TRY;
         if (kind == TryOdds.NO_TRY) {
             shards.writeInOrder(write, reply);

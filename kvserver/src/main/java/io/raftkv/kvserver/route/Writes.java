@@ -3,8 +3,10 @@ package io.raftkv.kvserver.route;
 import io.raftkv.config.DatabaseLayout;
 import io.raftkv.kvserver.apply.AcrossEntries;
 import io.raftkv.kvserver.apply.CommandEncoder;
+import io.raftkv.kvserver.apply.Footprint;
 import io.raftkv.kvserver.apply.TransactionPart;
 import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.kvserver.command.Calls;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
@@ -12,6 +14,7 @@ import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.plain.AcrossWork;
 import io.raftkv.kvserver.shard.AbsentKeys;
 import io.raftkv.kvserver.shard.SessionToken;
 import io.raftkv.kvserver.shard.ShardGroup;
@@ -119,10 +122,20 @@ public final class Writes {
     ShardTask tried(int shard, int slot, List<Watched> watched, List<Queued> commands, long maxReplyBytes)
             throws CommandException {
         List<Watched> versions = watched.isEmpty() ? watched : versions(shard, watched);
-        TriedWrite tried = new TriedWrite(versions, commands, levelOf(commands), maxReplyBytes);
+        TriedWrite tried = new TriedWrite(versions, commands, levelOf(commands), Calls.NOT_SHARED, maxReplyBytes);
         return ShardTask.readShard(
                         slot, commands.isEmpty() ? 0 : commands.get(0).database(), tried)
                 .inShard(shard);
+    }
+
+    /** Returns the try of writes on the cluster's keys, in any hash slots of one shard. It waits for their locks. */
+    ShardTask tried(int shard, AcrossWork.Try work) throws CommandException {
+        List<Queued> commands = work.commands();
+        TriedWrite tried = new TriedWrite(
+                versions(shard, work.watched()), commands, levelOf(commands), work.database(), work.mostBytes());
+        return ShardTask.readShard(ShardTask.NO_SLOT, 0, tried)
+                .inShard(shard)
+                .using(KeyUse.waiting(Footprint.of(work.watched(), commands)));
     }
 
     /** Returns a part of a transaction across shards. */

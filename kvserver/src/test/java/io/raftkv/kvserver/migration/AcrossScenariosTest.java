@@ -2,6 +2,7 @@ package io.raftkv.kvserver.migration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.stream.IntStream;
 import io.raftkv.coordinator.state.Command;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.raft.sim.world.SimWorld;
@@ -123,6 +124,17 @@ class AcrossScenariosTest {
                 locksAtDump::add);
         cluster.await("no dump", () -> !locksAtDump.isEmpty());
         assertThat(locksAtDump).containsExactly(0);
+    }
+
+    @Test
+    void aTryWaitsForTheCommitOfALockedPart() {
+        write(1, 6, () -> cluster.crash(1));
+        cluster.restart(1);
+        cluster.await("no leader", () -> IntStream.of(0, 2).allMatch(shard -> cluster.leader(shard).filter(group -> group.view().ready()).isPresent()));
+assertThat(cluster.leader(2).orElseThrow().transactions().counts().commits()).isOne();
+assertThat(cluster.leader(0).orElseThrow().transactions().counts().locks()).isOne();
+
+assertThat(call(2, "GETDEL b")).as("the locked key").isEqualTo("1");
     }
 
     @Test

@@ -13,7 +13,10 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /** The calls of all clients on all keys. They are strictly serializable if they are linearizable on the keyspace as one object. */
-final class KeyspaceHistory implements Model<KeyspaceHistory.Call> {
+class KeyspaceHistory implements Model<KeyspaceHistory.Call> {
+    /** Deletes its key if that has the value of the argument. */
+    static final String RELEASE = "return(redis.call('GET',KEYS[1])==ARGV[1])and(redis.call('DEL',KEYS[1]))or(0)";
+
     private static final String IMPOSSIBLE = "impossible";
 
     /**
@@ -121,7 +124,13 @@ final class KeyspaceHistory implements Model<KeyspaceHistory.Call> {
             case "MGET":
                 return args.stream().map(values::get).toList();
             case "SET":
-                return values.put(args.get(0), args.get(1));
+                return args.contains("NX")
+                        ? values.putIfAbsent(args.get(0), args.get(1))
+                        : values.put(args.get(0), args.get(1));
+            case "GETDEL":
+                return values.remove(args.get(0));
+            case "EVAL":
+                return values.remove(args.get(2), args.get(3)) ? 1 : 0;
             case "DEL":
                 return args.stream().filter(key -> values.remove(key) != null).count();
             case "MSET":

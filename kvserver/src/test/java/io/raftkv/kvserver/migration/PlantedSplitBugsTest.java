@@ -12,7 +12,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Shows that the tests of splits and of transactions across shards fail with each bug in {@code src/test/resources/planted}. */
+/** Shows that the tests of splits, of transactions across shards and of tries fail with each bug in {@code src/test/resources/planted}. */
 @ExtendWith(QuietLog.class)
 @Tag("simulation")
 class PlantedSplitBugsTest {
@@ -29,6 +29,14 @@ class PlantedSplitBugsTest {
         @Override
         public void accept(long seed) {
             new AcrossSimulation(seed, null).run();
+        }
+    }
+
+    /** Runs one seed with writes that change nothing. */
+    public static final class TryRun implements LongConsumer {
+        @Override
+        public void accept(long seed) {
+            new TrySimulation(seed, null).run();
         }
     }
 
@@ -71,6 +79,19 @@ class PlantedSplitBugsTest {
     }
 
     @Tag("full")
+    @Tag("soak")
+    @ParameterizedTest
+    @CsvSource({
+        "try-is-not-confirmed, 1",
+        "repetition-is-tried, 1",
+        "try-passes-an-earlier-write, 1",
+        "later-write-passes-a-try, 1"
+    })
+    void theSimulationOfTriesFinds(String bug, long firstSeed) throws Exception {
+        search(bug, TryRun.class, firstSeed);
+    }
+
+    @Tag("full")
     @ParameterizedTest
     @CsvSource({
         "databases-follow-the-shard-count, migration.SplitScenariosTest, aSpreadDatabaseStaysInItsShard, database 1",
@@ -87,6 +108,9 @@ class PlantedSplitBugsTest {
         "timer-unlocks, migration.AcrossScenariosTest, aCrashAtAnyEntryLeavesAllOrNothing, the keys",
         "recovery-needs-a-local-home, migration.AcrossScenariosTest, locksOfALostServerEndInAnotherGroupThanTheirHome, a lock remains",
         "verdict-without-fence, migration.AcrossScenariosTest, aSlowServerBeginsAgainAfterOthersHaveEndedItsLocks, after a pause",
+        "try-uses-chance, migration.TryScenariosTest, aScriptWritesAsOftenAsItsChanceSays, the wins",
+        "try-runs-a-new-script, migration.TryScenariosTest, theNextLeaderHasANewScriptThatOnlyReads, at the next leader",
+        "try-ignores-locks, migration.AcrossScenariosTest, aTryWaitsForTheCommitOfALockedPart, the locked key",
         "reader-passes-an-arrival, feed.FeedReadingTest, theChangesOfAKeyKeepTheirOrderThroughMoves, the order of the key",
         "position-without-time, feed.FeedReadingTest, aCursorFromBeforeALossOfEntriesIsRefused, a reused number",
         "new-reader-ignores-arrivals, feed.FeedReadingTest, thePresentIsNotBeforeAMoveInOneShardAndBehindItInAnother, the values after",

@@ -6,6 +6,7 @@ import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.apply.WriteTry;
+import io.raftkv.kvserver.command.Calls;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
@@ -332,7 +333,9 @@ class ReplicasAndModelTest {
         }
 
         private RespValue attempt(List<Watched> watched, List<Queued> commands) {
-            return new WriteTry(first.log, (PageEngine) first.engine, first.engine.read(0, timeMs), LEVEL).run(watched, commands, Long.MAX_VALUE);
+            return new WriteTry(
+                            first.log, (PageEngine) first.engine, first.engine.read(0, timeMs), LEVEL, Calls.NOT_SHARED)
+                    .run(watched, commands, Long.MAX_VALUE);
         }
 
         private void apply(String text, Bytes proposed) throws IOException {

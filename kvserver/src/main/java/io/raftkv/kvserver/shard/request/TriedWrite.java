@@ -1,11 +1,10 @@
 package io.raftkv.kvserver.shard.request;
 
-import io.raftkv.kvserver.shard.state.ShardStateMachine;
-import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.kvserver.apply.WriteTry;
 import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.resp.RespValue;
 import java.util.List;
 import java.util.Objects;
@@ -24,6 +23,7 @@ public final class TriedWrite implements ShardRead {
     private final List<Watched> watched;
     private final List<Queued> commands;
     private final int level;
+    private final int sharedDatabase;
     private final long maxReplyBytes;
 
     private @Nullable ShardStateMachine state;
@@ -32,16 +32,18 @@ public final class TriedWrite implements ShardRead {
 
     private RespValue result = NEEDS_LOG;
 
-    public TriedWrite(List<Watched> watched, List<Queued> commands, int level, long maxReplyBytes) {
+    /** @param sharedDatabase see {@link io.raftkv.kvserver.command.Calls#sharedDatabase} */
+    public TriedWrite(List<Watched> watched, List<Queued> commands, int level, int sharedDatabase, long maxReplyBytes) {
         this.watched = watched;
         this.commands = commands;
         this.level = level;
+        this.sharedDatabase = sharedDatabase;
         this.maxReplyBytes = maxReplyBytes;
     }
 
     /** Returns whether the writes change nothing in a state that may be outdated. */
     public boolean looksLikeRead(ShardStateMachine ofShard, View view) {
- state = ofShard;
+        state = ofShard;
         run(view);
         return result != NEEDS_LOG;
     }
@@ -52,7 +54,7 @@ public final class TriedWrite implements ShardRead {
     }
 
     private WriteTry run(View view) {
-        WriteTry attempt = Objects.requireNonNull(state).newTry(view, level);
+        WriteTry attempt = Objects.requireNonNull(state).newTry(view, level, sharedDatabase);
         result = Objects.requireNonNullElse(attempt.run(watched, commands, maxReplyBytes), NEEDS_LOG);
         last = attempt;
         return attempt;

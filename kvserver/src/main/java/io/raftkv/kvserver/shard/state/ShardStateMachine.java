@@ -1,14 +1,14 @@
 package io.raftkv.kvserver.shard.state;
 
-import io.raftkv.kvserver.engine.View;
-import io.raftkv.kvserver.apply.WriteTry;
 import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.kvserver.apply.LongWork;
 import io.raftkv.kvserver.apply.Observers;
 import io.raftkv.kvserver.apply.Ownership;
+import io.raftkv.kvserver.apply.WriteTry;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.NoRoomException;
 import io.raftkv.kvserver.engine.PageEngine;
+import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.firstformat.OldWrite;
 import io.raftkv.kvserver.resources.ReplicaRoom;
 import io.raftkv.kvserver.resources.ServerMemory;
@@ -218,8 +218,8 @@ public final class ShardStateMachine implements StateMachine {
     }
 
     /** Begins a try in the database and at the time of a view of the present state. */
-    public WriteTry newTry(View present, int level) {
-        return new WriteTry(log(), engine, present, level);
+    public WriteTry newTry(View present, int level, int sharedDatabase) {
+        return new WriteTry(log(), engine, present, level, sharedDatabase);
     }
 
     /** Returns the receivers of the changes of later entries. */

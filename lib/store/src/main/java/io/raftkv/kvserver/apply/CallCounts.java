@@ -1,8 +1,8 @@
 package io.raftkv.kvserver.apply;
 
-import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;

@@ -289,7 +289,7 @@ sealed class Execution permits EarlyExecution, PartExecution {
         }
         Tx tx = engine.begin(call.database(), entry.index(), timeMs(), maxSteps);
         RespValue reply = log.counts.run(command, tx, argsOf(call));
-engine.end();
+        engine.end();
         return reply;
     }
 

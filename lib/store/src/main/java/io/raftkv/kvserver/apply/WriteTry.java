@@ -1,6 +1,5 @@
 package io.raftkv.kvserver.apply;
 
-import io.raftkv.kvserver.engine.PageEngine;
 import io.raftkv.access.MissingRight;
 import io.raftkv.access.User;
 import io.raftkv.kvserver.command.Args;
@@ -14,6 +13,7 @@ import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.command.script.ScriptRights;
 import io.raftkv.kvserver.engine.LimitException;
 import io.raftkv.kvserver.engine.Meter;
+import io.raftkv.kvserver.engine.PageEngine;
 import io.raftkv.kvserver.engine.TooManyStepsException;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.View;
@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
 public final class WriteTry {
     private final CommandLog log;
     private final int level;
+    private final int sharedDatabase;
     private final Meter meter = new Meter(WriteAttempts.QUICK_BYTES, bytes -> {});
     private final CallCounts counts = new CallCounts();
     private final CommandLog.@Nullable ScriptListener listener;
@@ -43,11 +44,15 @@ public final class WriteTry {
 
     private final int place;
 
-    /** @param read a view of the present state of {@code engine}. The try has its database and its time */
-    public WriteTry(CommandLog log, PageEngine engine, View read, int level) {
+    /**
+     * @param read a view of the present state of {@code engine}. The try has its database and its time
+     * @param sharedDatabase see {@link Calls#sharedDatabase}
+     */
+    public WriteTry(CommandLog log, PageEngine engine, View read, int level, int sharedDatabase) {
         CommandLog.ScriptListener ofEntries = log.scriptListener();
         this.log = log;
         this.level = level;
+        this.sharedDatabase = sharedDatabase;
         this.listener = ofEntries == null ? null : ofEntries.forTries();
         this.index = log.lastIndex();
         this.place = log.place;
@@ -120,6 +125,11 @@ public final class WriteTry {
     }
 
     private final class TriedCalls implements Calls {
+        @Override
+        public int sharedDatabase() {
+            return sharedDatabase;
+        }
+
         @Override
         public void needsLog() {
             throw LimitException.CHANGE;

@@ -8,8 +8,6 @@ final class TryingView extends KeyspaceView implements Tx {
         super(pages, paths);
     }
 
-    
-
     @Override
     public KeyUsage.@Nullable Source usageSource() {
         return steps.meter == null ? usageSource : null; // A try has the results of the log.
