@@ -3,6 +3,7 @@ package io.raftkv.kvserver.across;
 import io.netty.channel.EventLoop;
 import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.apply.TransactionPart.Terms;
+import io.raftkv.kvserver.cluster.RoutingSettings;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.PlainDatabases;
@@ -29,13 +30,15 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: that event loop.
  */
 public final class ClusterKeys {
+    private final RoutingSettings settings;
     private final Routes routes;
     private final Outcomes outcomes;
     private final DatabaseShards shards;
     private final Reply own;
 
     /** @param shards the access to the leaders that all clients of the loop share */
-    public ClusterKeys(ShardTable table, EventLoop loop, DatabaseShards shards) {
+    public ClusterKeys(ShardTable table, RoutingSettings settings, EventLoop loop, DatabaseShards shards) {
+        this.settings = settings;
         this.routes = new Routes(table);
         this.shards = shards;
         this.own = new OwnReply(loop);
@@ -82,6 +85,14 @@ public final class ClusterKeys {
                 || queued.command() == DataCommands.versions()
                 || isDependent(queued)
                 || AcrossSlots.refusal(spec, queued.args(), false) != null;
+    }
+
+    /** See {@link PipelineParts#shardsOf}. Returns no shards unless the setting {@code shared-pipeline-order} allows parts. */
+    public int[] shardsOfParts(List<Queued> pipeline) {
+        // The setting does not concern RKV.ACROSS.
+        return settings.dividesPipelines() && pipeline.get(0).database() != 0
+                ? PipelineParts.shardsOf(routes.owners(), pipeline, ClusterKeys::travelsAlone)
+                : PipelineParts.NONE;
     }
 
     /**

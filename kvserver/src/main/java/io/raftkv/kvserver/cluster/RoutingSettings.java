@@ -8,6 +8,7 @@ package io.raftkv.kvserver.cluster;
 public final class RoutingSettings {
     private volatile boolean readsAtFollowers;
     private volatile boolean leadersTogether;
+    private volatile boolean dividesPipelines;
 
     /** Returns whether the replicas of this server serve the reads of its plain port. */
     public boolean readsAtFollowers() {
@@ -25,5 +26,14 @@ public final class RoutingSettings {
 
     public void setLeadersTogether(boolean isOn) {
         leadersTogether = isOn;
+    }
+
+    /** Returns whether the parts of a pipeline in the shared database go to their shards side by side. */
+    public boolean dividesPipelines() {
+        return dividesPipelines;
+    }
+
+    public void setDividesPipelines(boolean isOn) {
+        dividesPipelines = isOn;
     }
 }

@@ -1,6 +1,5 @@
 package io.raftkv.kvserver.plain;
 
-import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.apply.Sharing;
 import io.raftkv.kvserver.apply.TransactionId;
 import io.raftkv.kvserver.apply.TransactionPart;
@@ -9,6 +8,7 @@ import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.command.Queued;
+import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.engine.Position;
 import io.raftkv.kvserver.shard.KeyStamps.Stamp;
 import io.raftkv.kvserver.shard.SessionToken;

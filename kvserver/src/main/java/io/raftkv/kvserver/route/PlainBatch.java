@@ -19,7 +19,9 @@ import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -55,13 +57,29 @@ final class PlainBatch {
     private int narrowUntil;
     private Runnable done = () -> {};
 
+    /** Whether these are the commands of one shard, which {@link #divide} has taken from a batch. */
+    private final boolean isPart;
+
+    /** The number of parts that have not ended. */
+    private int openParts;
+
     /** @param sender has the reply to the first command */
     PlainBatch(ClusterKeys keys, SharedDatabase shared, Sender sender, Queued first, long number) {
         this.keys = keys;
         this.shared = shared;
         this.sender = sender;
         this.shard = sender.shards().of(first.database());
+        this.isPart = false;
         append(first, first.requestBytes(), number, sender.reply());
+    }
+
+    /** Creates an empty part of a batch. */
+    private PlainBatch(PlainBatch whole) {
+        this.keys = whole.keys;
+        this.shared = whole.shared;
+        this.sender = whole.sender;
+        this.shard = whole.shard;
+        this.isPart = true;
     }
 
     /** Adds a command if it fits. A command of another kind in between must not be overtaken. */
@@ -106,6 +124,13 @@ final class PlainBatch {
             return;
         }
         boolean isShared = shared.contains(first.database());
+        if (isShared && !isPart && ended + 1 < commands.size()) {
+            int[] shards = keys.shardsOfParts(commands.subList(ended, commands.size()));
+            if (shards.length > 1) {
+                divide(shards);
+                return;
+            }
+        }
         int most = Math.min(commands.size(), ended < narrowUntil ? ended + narrowSize : MAX_COMMANDS);
         int end = ended + 1;
         while (end < most && belongTogether(first, commands.get(end), isShared)) {
@@ -120,6 +145,23 @@ final class PlainBatch {
         } else {
             shard.read(part, reply, result);
         }
+    }
+
+    /** Executes the next commands as one batch for each of their shards, side by side. */
+    private void divide(int[] shards) {
+        Map<Integer, PlainBatch> parts = new HashMap<>();
+        for (int number : shards) {
+            PlainBatch part = parts.computeIfAbsent(number, added -> new PlainBatch(this));
+            part.commands.add(commands.get(ended));
+            part.replies.add(replies.get(ended++));
+        }
+        openParts = parts.size();
+        Runnable partEnded = () -> {
+            if (--openParts == 0) {
+                proceed();
+            }
+        };
+        parts.values().forEach(part -> part.start(partEnded));
     }
 
     /**
@@ -183,6 +225,10 @@ final class PlainBatch {
                 replies.get(ended++).send(result);
             }
         }
+        proceed();
+    }
+
+    private void proceed() {
         if (ended == commands.size()) {
             done.run();
         } else {

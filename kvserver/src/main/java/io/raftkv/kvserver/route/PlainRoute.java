@@ -63,7 +63,9 @@ public final class PlainRoute implements Route {
     /** Returns the access to the cluster's keys that all clients of a loop share. */
     public ClusterKeys keysOf(EventLoop loop) {
         return byLoop.computeIfAbsent(
-                loop, added -> new ClusterKeys(shards.table, added, new DatabaseShards(shards.table, added, leader)));
+                loop,
+                added -> new ClusterKeys(
+                        shards.table, shards.routing, added, new DatabaseShards(shards.table, added, leader)));
     }
 
     private static PlainClient plainOf(ClientState client) {

@@ -33,6 +33,7 @@ final class ServerSettings {
                 ServerConfig::followerReads, isOn -> shards.routing.setReadsAtFollowers(isOn || isReplicaOfSentinel));
         settings.use(ServerConfig::operation, now -> {
             shards.routing.setLeadersTogether(now.leaders() == OperationSettings.Leaders.TOGETHER);
+            shards.routing.setDividesPipelines(now.sharedPipelineOrder() == OperationSettings.SharedOrder.KEY);
             activity.setTimeoutSeconds(now.timeout());
             notifier.setMaxTrackedKeys(now.trackingTableMaxKeys());
             activity.connections().setKeepAliveSeconds(now.tcpKeepalive());

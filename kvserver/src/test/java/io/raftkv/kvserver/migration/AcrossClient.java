@@ -48,7 +48,7 @@ final class AcrossClient {
             world.after(SimWorld.millis(10), done);
             return;
         }
-        switch (world.random.nextInt(16)) {
+        switch (world.random.nextInt(18)) {
             case 0, 1, 2 ->
                 send("MGET " + String.join(" ", keys.subList(0, 2 + world.random.nextInt(5))), null, 0, done);
             case 3, 4 -> marked("MSET " + one + " " + value() + " " + two + " " + value(), done);
@@ -61,6 +61,9 @@ final class AcrossClient {
             case 12 -> pipeline(keys.stream().map(key -> "GET " + key).toList(), done);
             case 13 -> atClusterPort("GET " + one, () -> pipelineAtClusterPort(one, 4, done));
             case 14 -> atClusterPort(world.chance(0.5) ? swap(one) : "GET " + one, done);
+            case 15 -> send("GETDEL " + one, null, 0, done);
+            case 16 ->
+                pipeline(List.of(swap(one), swap(two), "GETDEL " + one, "MGET " + one + " " + two, swap(two)), done);
             default -> send(mayFlush ? "FLUSHDB" : "DEL " + one, null, 0, done);
         }
     }

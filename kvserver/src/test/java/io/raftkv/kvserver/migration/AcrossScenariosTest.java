@@ -2,15 +2,18 @@ package io.raftkv.kvserver.migration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.stream.IntStream;
 import io.raftkv.coordinator.state.Command;
+import io.raftkv.kvserver.script.Script;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.raft.sim.world.SimWorld;
 import io.raftkv.resp.RespValue;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -130,11 +133,56 @@ class AcrossScenariosTest {
     void aTryWaitsForTheCommitOfALockedPart() {
         write(1, 6, () -> cluster.crash(1));
         cluster.restart(1);
-        cluster.await("no leader", () -> IntStream.of(0, 2).allMatch(shard -> cluster.leader(shard).filter(group -> group.view().ready()).isPresent()));
-assertThat(cluster.leader(2).orElseThrow().transactions().counts().commits()).isOne();
-assertThat(cluster.leader(0).orElseThrow().transactions().counts().locks()).isOne();
+        cluster.await("no leader", () -> IntStream.of(0, 2).allMatch(shard -> cluster.leader(shard)
+                .filter(group -> group.view().ready())
+                .isPresent()));
+        assertThat(cluster.leader(2).orElseThrow().transactions().counts().commits())
+                .isOne();
+        assertThat(cluster.leader(0).orElseThrow().transactions().counts().locks())
+                .isOne();
 
-assertThat(call(2, "GETDEL b")).as("the locked key").isEqualTo("1");
+        assertThat(call(2, "GETDEL b")).as("the locked key").isEqualTo("1");
+    }
+
+    /** Returns the replies to a pipeline in three shards, with the order for each key. */
+    private List<String> divided(String... commands) {
+        cluster = AcrossSimulation.sharing(new SimWorld(1, null), 3);
+        cluster.dividePipelines(true);
+        assertThat(call(1, "MGET a b c")).isEqualTo("[null, null, null]");
+        SimulatedConnection connection = cluster.server(1).connect(true);
+        replies.clear();
+        Stream.of(commands).forEach(command -> connection.send(command, replies::add));
+        cluster.await("the pipeline gets no reply", () -> replies.size() == commands.length);
+        return replies.stream().map(KeyspaceHistory::text).toList();
+    }
+
+    private long commits() {
+        return IntStream.range(0, 3)
+                .mapToLong(shard -> cluster.leader(shard)
+                        .orElseThrow()
+                        .transactions()
+                        .counts()
+                        .commits())
+                .sum();
+    }
+
+    /** The home keeps the commit of a transaction for a moment after its reply. */
+    @Test
+    void aDividedPipelineIsNoTransaction() {
+        assertThat(divided("INCR a", "INCR b", "INCR a", "GET c", "INCR c", "GET a"))
+                .containsExactly("1", "1", "2", "null", "1", "2");
+        assertThat(commits()).isZero();
+
+        assertThat(divided("INCR a", "INCR b", "MSET a 5 b 6", "INCR b")).containsExactly("1", "1", "OK", "7");
+        assertThat(commits()).isOne();
+    }
+
+    /** Some clients send the text of a script only with its first use. */
+    @Test
+    void aDividedPipelineFindsTheScriptsOfItsEarlierCommands() {
+        String digest = Script.digestOf("return(7)".getBytes(StandardCharsets.US_ASCII));
+        assertThat(divided("GET a", "EVAL return(7) 1 a", "EVALSHA " + digest + " 1 b"))
+                .containsExactly("null", "7", "7");
     }
 
     @Test

@@ -13,7 +13,8 @@ import java.util.stream.IntStream;
  * One run in which clients of both ports use keys of all shards, while an operator splits and merges them, and faults hit the entries of
  * transactions. Then the faults end, all calls must end, and no lock may remain. One run in 8 has no faults, and clients must see no errors.
  *
- * <p>Every fourth run has two groups, between which the operator also moves the shards.
+ * <p>Every fourth run has two groups, between which the operator also moves the shards. In every third run, pipelines keep only the
+ * order for each key.
  */
 final class AcrossSimulation {
     private static final long BUSY_NANOS = SimWorld.seconds(5);
@@ -31,7 +32,8 @@ final class AcrossSimulation {
         this.seed = seed;
         world = new SimWorld(seed, trace);
         cluster = sharing(world, seed % 4 == 0 ? 2 : 1, 2 + world.random.nextInt(2));
-        history = new KeyspaceHistory(world);
+        cluster.dividePipelines(seed % 3 == 0);
+        history = new KeyspaceHistory(world, seed % 3 == 0);
         checks = new SlotChecks(cluster);
     }
 

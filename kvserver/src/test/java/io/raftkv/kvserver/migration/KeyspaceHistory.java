@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** The calls of all clients on all keys. They are strictly serializable if they are linearizable on the keyspace as one object. */
 class KeyspaceHistory implements Model<KeyspaceHistory.Call> {
@@ -29,15 +30,18 @@ class KeyspaceHistory implements Model<KeyspaceHistory.Call> {
     record Call(int client, List<String> commands, Map<String, String> watched, String marker, int place) {}
 
     /**
-     * @param places of the last pipelined call of each client
+     * @param places of the last pipelined call in each {@linkplain #linesOf line}
      * @param flushes lets each flush change the state. The checker would not try a later place for it otherwise
      */
-    private record State(Map<String, String> values, Map<Integer, Integer> places, int flushes) {}
+    private record State(Map<String, String> values, Map<String, Integer> places, int flushes) {}
 
     private final SimWorld world;
+    private final boolean ordersByKey;
     private final List<Operation<Call>> operations = new ArrayList<>();
 
-    KeyspaceHistory(SimWorld world) {
+    /** @param ordersByKey whether only the commands of each key keep their order in a pipeline */
+    KeyspaceHistory(SimWorld world, boolean ordersByKey) {
+        this.ordersByKey = ordersByKey;
         this.world = world;
     }
 
@@ -100,7 +104,8 @@ class KeyspaceHistory implements Model<KeyspaceHistory.Call> {
     @Override
     public Step step(Object before, Call call) {
         State state = before == null ? new State(Map.of(), Map.of(), 0) : (State) before;
-        boolean isOvertaken = call.place > 0 && call.place < state.places.getOrDefault(call.client, 0);
+        List<String> lines = linesOf(call);
+        boolean isOvertaken = lines.stream().anyMatch(line -> call.place < state.places.getOrDefault(line, 0));
         if (isOvertaken
                 || !call.watched.entrySet().stream()
                         .allMatch(seen -> seen.getValue().equals(String.valueOf(state.values.get(seen.getKey()))))) {
@@ -110,10 +115,21 @@ class KeyspaceHistory implements Model<KeyspaceHistory.Call> {
         List<String> results = call.commands.stream()
                 .map(command -> String.valueOf(execute(List.of(command.split(" ")), values)))
                 .toList();
-        Map<Integer, Integer> places = new TreeMap<>(state.places);
-        places.merge(call.client, call.place, Math::max);
+        Map<String, Integer> places = new TreeMap<>(state.places);
+        lines.forEach(line -> places.put(line, call.place));
         return new Step(
                 new State(values, places, state.flushes + (call.commands.contains("FLUSHDB") ? 1 : 0)), results);
+    }
+
+    /** Returns the names of the lines in which a call must keep its place. */
+    private List<String> linesOf(Call call) {
+        if (call.place == 0) {
+            return List.of();
+        }
+        Stream<String> keys = Stream.of(call.commands.get(0).split(" ")).filter(AcrossClient.KEYS::contains);
+        return (ordersByKey ? keys : Stream.of(""))
+                .map(key -> call.client + key)
+                .toList();
     }
 
     private static Object execute(List<String> words, Map<String, String> values) {

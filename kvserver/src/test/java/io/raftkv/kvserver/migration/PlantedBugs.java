@@ -2,6 +2,7 @@ package io.raftkv.kvserver.migration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.raftkv.raft.sim.SimFailure;
 import io.raftkv.raft.sim.planted.PlantedClassLoader;
@@ -35,9 +36,12 @@ final class PlantedBugs {
     static void search(String bug, Class<? extends LongConsumer> runs, long firstSeed) throws Exception {
         LongConsumer run = (LongConsumer) create(bug, runs.getName());
         AtomicLong seed = new AtomicLong(firstSeed);
-        assertThatThrownBy(() -> LongStream.range(0, MAX_RUNS).forEach(i -> run.accept(seed.getAndAdd(SAME_SERVERS))))
-                .satisfies(found -> assertThat(found.getClass().getName()).isEqualTo(SimFailure.class.getName()));
-        System.out.println(bug + " is found by seed " + (seed.get() - SAME_SERVERS));
+        Throwable found = catchThrowable(
+                () -> LongStream.range(0, MAX_RUNS).forEach(i -> run.accept(seed.getAndAdd(SAME_SERVERS))));
+        assertThat(found).as("the failure with " + bug).isNotNull();
+        assertThat(found.getClass().getName()).as(found.toString()).isEqualTo(SimFailure.class.getName());
+        System.out.println(bug + " is found by seed " + (seed.get() - SAME_SERVERS) + ": "
+                + found.getMessage().lines().findFirst().orElseThrow());
     }
 
     static void assertFails(Object test, String testMethod, String message) throws Exception {

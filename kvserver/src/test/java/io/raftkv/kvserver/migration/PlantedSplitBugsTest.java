@@ -72,7 +72,8 @@ class PlantedSplitBugsTest {
         "read-has-one-round, 1",
         "read-ignores-locks, 1",
         "refused-write-is-overtaken, 3",
-        "locked-slots-leave, 5"
+        "locked-slots-leave, 5",
+        "pipeline-outruns-its-parts, 3"
     })
     void theSimulationOfTransactionsFinds(String bug, long firstSeed) throws Exception {
         search(bug, AcrossRun.class, firstSeed);
@@ -82,7 +83,7 @@ class PlantedSplitBugsTest {
     @Tag("soak")
     @ParameterizedTest
     @CsvSource({
-        "try-is-not-confirmed, 1",
+        "try-is-not-confirmed, 17",
         "repetition-is-tried, 1",
         "try-passes-an-earlier-write, 1",
         "later-write-passes-a-try, 1"

@@ -49,6 +49,8 @@ final class SimulatedCluster {
     /** Whether clients may receive errors that ask them to try again. */
     boolean hasFaults;
 
+    private boolean dividesPipelines;
+
     private final List<SimDisk> disks = new ArrayList<>();
     /** Until when each server has no contact with the coordinator. */
     private final long[] cutOffUntil;
@@ -85,6 +87,7 @@ final class SimulatedCluster {
     private SimulatedServer start(int id, ClusterState known) {
         try {
             SimulatedServer server = new SimulatedServer(this, id, disk(id));
+            server.routing.setDividesPipelines(dividesPipelines);
             server.follow(known);
             return server;
         } catch (IOException e) {
@@ -121,6 +124,12 @@ final class SimulatedCluster {
 
     int anyServer() {
         return 1 + world.random.nextInt(servers.size());
+    }
+
+    /** Changes the setting {@code shared-pipeline-order} at all servers. */
+    void dividePipelines(boolean isOn) {
+        dividesPipelines = isOn;
+        servers.forEach(server -> server.routing.setDividesPipelines(isOn));
     }
 
     /** Lets a server keep its shard map for some time. */

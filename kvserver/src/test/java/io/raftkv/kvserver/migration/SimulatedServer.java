@@ -10,6 +10,7 @@ import io.raftkv.kvserver.apply.StoredCommands;
 import io.raftkv.kvserver.cluster.ClusterState;
 import io.raftkv.kvserver.cluster.LogKeeper;
 import io.raftkv.kvserver.cluster.PeerConnector;
+import io.raftkv.kvserver.cluster.RoutingSettings;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.cluster.SharedSettings;
 import io.raftkv.kvserver.cluster.SimulatedMoves;
@@ -88,6 +89,7 @@ final class SimulatedServer implements ShardGroup.Listener {
     final SimProcess process;
     final ShardTable table;
     final SimulatedMoves moves;
+    final RoutingSettings routing;
     private final ServerMemory memory = new ServerMemory(MEMORY_BYTES, MEMORY_BYTES);
     /** By shard. */
     final SortedMap<Integer, Replica> replicas = new TreeMap<>();
@@ -127,8 +129,9 @@ final class SimulatedServer implements ShardGroup.Listener {
         LocalUsers users = new LocalUsers();
         AccessControl access = new AccessControl(users.present, users, new AccessLog(), false, false);
         ServerConfig config = ServerConfig.builder().set("ip", table.self()).build();
-        handler = new KvHandler(
-                new LocalShards(table, memory, new Limits(1024, 1 << 16)), config, access, new NoSettings());
+        LocalShards shards = new LocalShards(table, memory, new Limits(1024, 1 << 16));
+        routing = shards.routing;
+        handler = new KvHandler(shards, config, access, new NoSettings());
         Migrator.start(table, memory, () -> NodePacer.of(node), cluster.sizes);
         if (cluster.forwards) {
             handler.startRecovery(nettyLoop);

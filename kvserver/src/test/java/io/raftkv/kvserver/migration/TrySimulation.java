@@ -60,7 +60,7 @@ final class TrySimulation {
     TrySimulation(long seed, PrintStream trace) {
         world = new SimWorld(seed, trace);
         cluster = AcrossSimulation.sharing(world, 1 + world.random.nextInt(2));
-        history = new KeyspaceHistory(world) {
+        history = new KeyspaceHistory(world, false) {
             @Override
             public String key(Call call) {
                 String[] words = call.commands().get(0).split(" ", -1);

@@ -9,6 +9,7 @@ import io.netty.channel.EventLoop;
 import io.raftkv.kvserver.across.ClusterKeys;
 import io.raftkv.kvserver.across.SharedDatabase;
 import io.raftkv.kvserver.apply.DataCommands;
+import io.raftkv.kvserver.cluster.RoutingSettings;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.Watched;
@@ -41,7 +42,8 @@ class PlainClientTest {
             LocalLeader leader = new LocalLeader(
                     new LocalShards(server.table, server.memory, new Limits(1024, 1024)), new CommandStatistics());
             EventLoop loop = server.loops.next();
-            ClusterKeys keys = new ClusterKeys(server.table, loop, new DatabaseShards(server.table, loop, leader));
+            ClusterKeys keys = new ClusterKeys(
+                    server.table, new RoutingSettings(), loop, new DatabaseShards(server.table, loop, leader));
             SharedDatabase shared = new SharedDatabase(server.table, -1, new LocalSettings()::store);
             Remembered remembered = Remembered.of(new PlainClient(new PipelineOrder(), keys, shared));
             await().until(() -> {

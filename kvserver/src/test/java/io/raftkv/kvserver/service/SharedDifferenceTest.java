@@ -8,6 +8,7 @@ import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.service.CommandGrammar.Generated;
 import io.raftkv.protocol.AcrossSlots;
 import io.raftkv.resp.CommandSpec;
+import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -25,6 +26,11 @@ class SharedDifferenceTest extends SequenceComparison {
         follower = FakeServer.forwardingTo(raftkv);
         assertThat(raftkv.call("RKV.SHARE", "0", "SHARE").asList().get(1).asText())
                 .isEqualTo("shared");
+        // One client cannot see a difference between the two orders.
+        assertThat(follower.call("CONFIG", "SET", "shared-pipeline-order", "key"))
+                .isEqualTo(RespValue.ok());
+        assertThat(follower.call("CONFIG", "GET", "shared-pipeline-order").toString())
+                .contains("key");
     }
 
     @AfterAll

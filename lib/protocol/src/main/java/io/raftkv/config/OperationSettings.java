@@ -96,6 +96,15 @@ public record OperationSettings(
         int sharedDatabase,
 
         @Setting(
+                name = "shared-pipeline-order",
+                text =
+                        "The [order](../docs/shared-database.md#pipelines) that a pipeline keeps in a shared database: among all its commands"
+                                + " (`connection`), or among those of each key (`key`), which is quicker.",
+                defaultValue = "connection")
+        @Changeable(SettingScope.CLUSTER)
+        SharedOrder sharedPipelineOrder,
+
+        @Setting(
                 name = "archive-backlog",
                 text =
                         "By how much the log may grow for entries that an [archive](../docs/restore-to-a-moment.md) lacks."
@@ -109,6 +118,17 @@ public record OperationSettings(
 
     @Internal
     public OperationSettings {}
+
+    /** Which commands of a pipeline in a shared database take effect in their order. */
+    public enum SharedOrder {
+        CONNECTION,
+        KEY;
+
+        @Override
+        public String toString() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
 
     /** Which servers of a group lead its shards. */
     public enum Leaders {
