@@ -98,7 +98,7 @@ public final class NumberText {
      * Returns {@code value * 10^power}, rounded to an integer, and to the even one of two.
      *
      * @param value positive, with a fraction
-     * @param power such that the result has about 17 digits
+     * @param power such that the result has at most about 17 digits, and the product loses fewer than 64 bits
      */
     private static long scaled(double value, int power) {
         long bits = Double.doubleToRawLongBits(value);
@@ -144,9 +144,13 @@ public final class NumberText {
         if (!Double.isFinite(value)) {
             return of(value);
         }
-        String text = new BigDecimal(Math.abs(value))
-                .setScale(fractionDigits, RoundingMode.HALF_EVEN)
-                .toPlainString();
+        double absolute = Math.abs(value);
+        boolean fitsLong = absolute >= 0.001 && absolute < 1e9 && fractionDigits <= 8;
+        String text = fitsLong
+                ? plain(Long.toString(scaled(absolute, fractionDigits)), -fractionDigits)
+                : new BigDecimal(absolute)
+                        .setScale(fractionDigits, RoundingMode.HALF_EVEN)
+                        .toPlainString();
         return isNegative(value) ? "-" + text : text;
     }
 }

@@ -49,6 +49,16 @@ class NumberTextTest {
         assertThat(NumberText.fixed(-0.0000001, 6)).isEqualTo("-0.000000");
         assertThat(NumberText.fixed(181, 6)).isEqualTo("181.000000");
         assertThat(NumberText.fixed(13.361389338970184, 17)).isEqualTo("13.36138933897018433");
+        Random random = new Random(1);
+        for (int i = 0; i < 20_000; i++) {
+            // Numbers with few bits often lie between two results.
+            double value = Math.scalb((double) (random.nextLong() >>> 1 + random.nextInt(63)), -random.nextInt(70));
+            int digits = random.nextInt(10);
+            assertThat(NumberText.fixed(value, digits))
+                    .isEqualTo(new BigDecimal(value)
+                            .setScale(digits, RoundingMode.HALF_EVEN)
+                            .toPlainString());
+        }
     }
 
     /** The texts are those of Redis 8 and Valkey 9. */
