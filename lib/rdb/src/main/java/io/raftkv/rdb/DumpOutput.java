@@ -22,7 +22,7 @@ public final class DumpOutput {
 
     static final int FOOTER_BYTES = 10;
 
-    private final ByteArrayOutputStream out = new ByteArrayOutputStream();
+    private final ByteArrayOutputStream out = new UnlockedBytes();
     private final @Nullable Receiver receiver;
     /** The bytes in {@link #out} that the receiver should get at once. */
     private final int partBytes;
@@ -35,6 +35,34 @@ public final class DumpOutput {
 
         /** Receives the length of a string that is longer than a part, before it is written, and 0 afterwards. */
         default void holding(int bytes) {}
+    }
+
+    /** Takes no lock while its array has room. A lock for each byte would take most of the time. */
+    @SuppressWarnings("UnsynchronizedOverridesSynchronized") // Only one thread writes.
+    private static final class UnlockedBytes extends ByteArrayOutputStream {
+        @Override
+        public void write(int value) {
+            if (count == buf.length) {
+                super.write(value);
+            } else {
+                buf[count++] = (byte) value;
+            }
+        }
+
+        @Override
+        public void write(byte[] bytes, int from, int length) {
+            if (length > buf.length - count) {
+                super.write(bytes, from, length);
+            } else {
+                System.arraycopy(bytes, from, buf, count, length);
+                count += length;
+            }
+        }
+
+        @Override
+        public int size() {
+            return count;
+        }
     }
 
     /** Begins a payload. */
