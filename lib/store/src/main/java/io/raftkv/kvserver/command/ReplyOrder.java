@@ -1,10 +1,10 @@
 package io.raftkv.kvserver.command;
 
 import io.raftkv.resp.RespValue;
-import java.util.Comparator;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.ToLongFunction;
-import java.util.stream.IntStream;
 
 /**
  * Sorts the members of small values in replies, as Redis returns them. It promises no order, but applications have come to depend on it.
@@ -45,11 +45,17 @@ public final class ReplyOrder {
     }
 
     private static List<RespValue> sorted(List<RespValue> items, int width, ToLongFunction<byte[]> place) {
-        return IntStream.range(0, items.size() / width)
-                .mapToObj(member -> items.subList(member * width, (member + 1) * width))
-                .sorted(Comparator.comparingLong(member -> place.applyAsLong(bytes(member.get(0)))))
-                .flatMap(List::stream)
-                .toList();
+        record Placed(long place, int index) {}
+        Placed[] members = new Placed[items.size() / width];
+        Arrays.setAll(members, i -> new Placed(place.applyAsLong(bytes(items.get(i * width))), i * width));
+        Arrays.sort(members, (first, second) -> Long.compare(first.place(), second.place()));
+        List<RespValue> sorted = new ArrayList<>(items.size());
+        for (Placed member : members) {
+            for (int i = 0; i < width; i++) {
+                sorted.add(items.get(member.index() + i));
+            }
+        }
+        return sorted;
     }
 
     private static byte[] bytes(RespValue member) {

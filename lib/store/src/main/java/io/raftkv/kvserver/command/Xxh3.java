@@ -126,14 +126,13 @@ public final class Xxh3 {
     private static long[] sumsOf(byte[] input) {
         long[] sums = {PRIME32_3, PRIME64_1, PRIME64_2, PRIME64_3, PRIME64_4, PRIME32_2, PRIME64_5, PRIME32_1};
         int last = (input.length - 1) / STRIPE_BYTES;
-        for (int stripe = 0; stripe < last; stripe++) {
-            int inBlock = stripe % BLOCK_STRIPES;
-            accumulate(sums, input, stripe * STRIPE_BYTES, inBlock * Long.BYTES);
-            if (inBlock == BLOCK_STRIPES - 1) {
+        for (int stripe = 0; stripe < last; stripe += BLOCK_STRIPES) {
+            accumulate(sums, input, stripe * STRIPE_BYTES, 0, Math.min(BLOCK_STRIPES, last - stripe));
+            if (last - stripe >= BLOCK_STRIPES) {
                 scramble(sums);
             }
         }
-        accumulate(sums, input, input.length - STRIPE_BYTES, SECRET.length - 71);
+        accumulate(sums, input, input.length - STRIPE_BYTES, SECRET.length - 71, 1);
         return sums;
     }
 
@@ -146,13 +145,26 @@ public final class Xxh3 {
         return avalanche(result);
     }
 
-    private static void accumulate(long[] sums, byte[] input, int at, int secretAt) {
-        for (int i = 0; i < LANES; i++) {
-            long lane = u64(input, at + i * Long.BYTES);
-            long mixed = lane ^ u64(SECRET, secretAt + i * Long.BYTES);
-            sums[i ^ 1] += lane;
-            sums[i] += (mixed & 0xffffffffL) * (mixed >>> 32);
+    /** Takes two lanes at a time through all stripes, so that their sums stay in registers. */
+    private static void accumulate(long[] sums, byte[] input, int at, int secretAt, int stripes) {
+        for (int i = 0; i < LANES; i += 2) {
+            long even = sums[i];
+            long odd = sums[i + 1];
+            for (int stripe = 0; stripe < stripes; stripe++) {
+                int inInput = at + i * Long.BYTES + stripe * STRIPE_BYTES;
+                int inSecret = secretAt + i * Long.BYTES + stripe * Long.BYTES;
+                long first = u64(input, inInput);
+                long second = u64(input, inInput + Long.BYTES);
+                even += second + productOfHalves(first ^ u64(SECRET, inSecret));
+                odd += first + productOfHalves(second ^ u64(SECRET, inSecret + Long.BYTES));
+            }
+            sums[i] = even;
+            sums[i + 1] = odd;
         }
+    }
+
+    private static long productOfHalves(long value) {
+        return (value & 0xffffffffL) * (value >>> 32);
     }
 
     private static void scramble(long[] sums) {

@@ -9,23 +9,33 @@ import java.util.List;
  * @param isBox false for a circle, whose width and height are twice the radius
  * @param widthM in metres from west to east
  * @param heightM in metres from south to north
+ * @param centerCosine see {@link GeoPoint#cosine}
  */
-record GeoArea(GeoPoint center, boolean isBox, double widthM, double heightM) {
+record GeoArea(GeoPoint center, boolean isBox, double widthM, double heightM, double centerCosine) {
     /** Half of the earth's circumference, and the widest cell. */
     private static final double MAX_M = 20037726.37;
 
     /** East and north of the cells around the center, in the order in which Redis returns their members. */
     private static final int[][] CELLS = {{0, 0}, {0, 1}, {0, -1}, {1, 0}, {-1, 0}, {1, 1}, {-1, 1}, {1, -1}, {-1, -1}};
 
+    GeoArea(GeoPoint center, boolean isBox, double widthM, double heightM) {
+        this(center, isBox, widthM, heightM, center.cosine());
+    }
+
     /** Returns the distance of a position from the center in metres, or -1 if the position is outside. */
     double distance(GeoPoint point) {
-        if (isBox) {
-            boolean isOutside = center.distanceInLatitude(point) > heightM / 2
-                    || point.distance(new GeoPoint(center.longitude(), point.latitude())) > widthM / 2;
-            return isOutside ? -1 : center.distance(point);
+        if (isBox && center.distanceInLatitude(point) > heightM / 2) {
+            return -1;
         }
-        double distance = center.distance(point);
-        return distance > widthM / 2 ? -1 : distance;
+        double cosine = point.cosine();
+        double sine = center.sineEast(point);
+        if (isBox
+                && point.distance(new GeoPoint(center.longitude(), point.latitude()), cosine, cosine, sine)
+                        > widthM / 2) {
+            return -1;
+        }
+        double distance = center.distance(point, centerCosine, cosine, sine);
+        return !isBox && distance > widthM / 2 ? -1 : distance;
     }
 
     /** Returns up to 9 cells that contain all members in the area. */

@@ -51,14 +51,26 @@ record GeoPoint(double longitude, double latitude) {
 
     /** Returns the distance in metres on the surface, by the haversine formula. */
     double distance(GeoPoint other) {
-        double v = StrictMath.sin((radians(other.longitude) - radians(longitude)) / 2);
+        return distance(other, cosine(), other.cosine(), sineEast(other));
+    }
+
+    /** Like {@link #distance(GeoPoint)}, with the {@link #cosine} of both positions and their {@link #sineEast}. */
+    double distance(GeoPoint other, double ownCosine, double otherCosine, double v) {
         if (v == 0) {
             return distanceInLatitude(other);
         }
-        double from = radians(latitude);
-        double to = radians(other.latitude);
-        double u = StrictMath.sin((to - from) / 2);
-        double a = u * u + StrictMath.cos(from) * StrictMath.cos(to) * v * v;
+        double u = StrictMath.sin((radians(other.latitude) - radians(latitude)) / 2);
+        double a = u * u + ownCosine * otherCosine * v * v;
         return 2 * EARTH_RADIUS_M * StrictMath.asin(StrictMath.sqrt(a));
+    }
+
+    /** Returns the cosine of the latitude. */
+    double cosine() {
+        return StrictMath.cos(radians(latitude));
+    }
+
+    /** Returns the sine of half the difference of the longitudes. Its sign has no effect on a distance. */
+    double sineEast(GeoPoint other) {
+        return StrictMath.sin((radians(other.longitude) - radians(longitude)) / 2);
     }
 }

@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.command.hash;
 
 import io.raftkv.kvserver.command.Members;
+import io.raftkv.kvserver.engine.Position;
 import io.raftkv.kvserver.engine.Rows;
 import io.raftkv.kvserver.engine.View;
 import java.nio.ByteBuffer;
@@ -29,7 +30,7 @@ record DeadlineRows(Rows rows) {
 
     /** Returns whether the row of a field would stand among these rows. */
     static boolean isAmong(byte[] field) {
-        return Arrays.equals(Members.rowOf(field), 0, START.length, START, 0, START.length);
+        return Position.of(0, field) == Members.END - 1;
     }
 
     private static byte[] byField(byte[] field) {

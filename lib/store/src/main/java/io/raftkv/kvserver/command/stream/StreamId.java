@@ -91,7 +91,8 @@ record StreamId(long ms, long sequence) implements Comparable<StreamId> {
         long number = 0;
         for (; at < to; at++) {
             int digit = text[at] - '0';
-            boolean overflows = Long.compareUnsigned(number, Long.divideUnsigned(-1 - digit, 10)) > 0;
+            boolean overflows = number >>> 60 != 0 // Saves a division for most numbers.
+                    && Long.compareUnsigned(number, Long.divideUnsigned(-1 - digit, 10)) > 0;
             if (digit < 0 || digit > 9 || overflows) {
                 throw new CommandException(INVALID);
             }

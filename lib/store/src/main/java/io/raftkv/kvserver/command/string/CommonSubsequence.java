@@ -58,7 +58,8 @@ final class CommonSubsequence {
 
     /** Returns for each byte of {@code a} its places in {@code b}, as bits. */
     private long[][] places(int words) {
-        long[][] places = new long[256][0];
+        long[][] places = new long[256][];
+        Arrays.fill(places, new long[0]);
         for (byte value : a) {
             if (places[value & 0xff].length == 0) {
                 places[value & 0xff] = new long[words];

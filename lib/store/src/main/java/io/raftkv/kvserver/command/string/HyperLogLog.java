@@ -134,7 +134,11 @@ final class HyperLogLog {
             isDense = true;
             mergeDense(bytes);
         } else {
-            mergeSparse(bytes);
+            forEachRun(bytes, (first, run, value) -> {
+                for (int i = first; i < first + run; i++) {
+                    raise(i, value);
+                }
+            });
         }
     }
 
@@ -156,7 +160,21 @@ final class HyperLogLog {
         return (twos & 0x003f003f003f003fL) | (twos & 0x0fc00fc00fc00fc0L) << 2;
     }
 
-    private void mergeSparse(byte[] bytes) throws CommandException {
+    /** Reverts {@link #spread}. */
+    private static long pack(long eight) {
+        long twos = (eight & 0x003f003f003f003fL) | (eight & 0x3f003f003f003f00L) >>> 2;
+        long fours = (twos & 0x00000fff00000fffL) | (twos & 0x0fff00000fff0000L) >>> 4;
+        return (fours & 0xffffffL) | (fours >>> 32 << 24);
+    }
+
+    /** Receives neighbouring registers that have the same value. */
+    @FunctionalInterface
+    private interface RunVisitor {
+        void visit(int first, int run, int value);
+    }
+
+    /** Visits the registers of the sparse encoding that are not 0. */
+    private static void forEachRun(byte[] bytes, RunVisitor visitor) throws CommandException {
         int i = 0;
         for (int at = HEADER_BYTES; at < bytes.length; at++) {
             int first = bytes[at] & 0xff;
@@ -172,10 +190,10 @@ final class HyperLogLog {
             if (run > REGISTERS - i) {
                 throw damaged();
             }
-            int end = i + run;
-            for (i = value == 0 ? end : i; i < end; i++) {
-                raise(i, value);
+            if (value > 0) {
+                visitor.visit(i, run, value);
             }
+            i += run;
         }
         if (i < REGISTERS) {
             throw damaged();
@@ -203,13 +221,13 @@ final class HyperLogLog {
 
     private byte[] dense() {
         byte[] bytes = new byte[DENSE_BYTES];
-        writeHeader(bytes, 0);
-        for (int i = 0, at = HEADER_BYTES; i < REGISTERS; i += 4, at += 3) {
-            int four = registers[i] | registers[i + 1] << 6 | registers[i + 2] << 12 | registers[i + 3] << 18;
-            bytes[at] = (byte) four;
-            bytes[at + 1] = (byte) (four >> 8);
-            bytes[at + 2] = (byte) (four >> 16);
+        // Each word begins with two bytes that a later word, or the header, overwrites.
+        for (int i = REGISTERS - Long.BYTES, at = DENSE_BYTES - Long.BYTES;
+                i >= 0;
+                i -= Long.BYTES, at -= REGISTER_BITS) {
+            LONGS.set(bytes, at, pack((long) LONGS.get(registers, i)) << 2 * Byte.SIZE);
         }
+        writeHeader(bytes, 0);
         return bytes;
     }
 
@@ -253,7 +271,22 @@ final class HyperLogLog {
 
     /** Returns the estimated number of different elements. */
     long estimate() {
-        int[] counts = countValues();
+        return estimate(countValues());
+    }
+
+    /** Returns the estimate for bytes with the sparse encoding. Takes no time for registers that are 0. */
+    static long estimateSparse(byte[] bytes) throws CommandException {
+        int[] counts = new int[REGISTER_MASK + 1];
+        counts[0] = REGISTERS;
+        forEachRun(bytes, (first, run, value) -> {
+            counts[0] -= run;
+            counts[value] += run;
+        });
+        return estimate(counts);
+    }
+
+    /** @param counts the number of registers with each value */
+    private static long estimate(int[] counts) {
         double all = REGISTERS;
         double sum = all * tau((all - counts[MAX_VALUE]) / all);
         for (int value = MAX_VALUE - 1; value > 0; value--) {

@@ -9,6 +9,7 @@ import io.raftkv.kvserver.engine.View;
 import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The commands that estimate how many different elements a key has received. The values are strings, see {@link HyperLogLog}. */
@@ -41,11 +42,19 @@ public final class HyperLogLogCommands {
 
     /** Adds the elements of a key to {@code all}. */
     private static void merge(View view, Key key, HyperLogLog all) throws CommandException {
+        byte[] bytes = read(view, key);
+        if (bytes != null) {
+            all.merge(bytes);
+        }
+    }
+
+    /** Returns the bytes of a HyperLogLog, or null if the key is absent. Counts the steps for its registers. */
+    private static byte @Nullable [] read(View view, Key key) throws CommandException {
         byte[] bytes = header(view, key) == null ? null : view.get(key);
         if (bytes != null) {
             view.step(STEPS);
-            all.merge(bytes);
         }
+        return bytes;
     }
 
     /** Redis stores the estimate for a single key. RaftKV only reads it, because each store would be an entry of the log. */
@@ -53,6 +62,8 @@ public final class HyperLogLogCommands {
         byte[] header = args.count() == 2 ? header(view, args.key(1)) : null;
         if (header != null && HyperLogLog.lastEstimate(header) >= 0) {
             return RespValue.integer(HyperLogLog.lastEstimate(header));
+        } else if (header != null && !HyperLogLog.isDense(header)) {
+            return RespValue.integer(HyperLogLog.estimateSparse(Objects.requireNonNull(read(view, args.key(1)))));
         }
         HyperLogLog all = new HyperLogLog();
         for (int i = 1; i < args.count(); i++) {
