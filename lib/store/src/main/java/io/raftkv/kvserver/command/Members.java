@@ -6,7 +6,11 @@ import io.raftkv.kvserver.engine.Rows;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 import java.util.Arrays;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +34,7 @@ public final class Members {
 
     private static final int HASH_BYTES = 6;
     private static final byte[] NO_VALUE = {};
+    private static final VarHandle INTS = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
 
     /** Null if the key is absent. */
     private final @Nullable Rows rows;
@@ -50,7 +55,11 @@ public final class Members {
 
     /** Returns the row of a member. */
     public static byte[] rowOf(byte[] member) {
-        byte[] row = startOf(Position.of(0, member), member.length);
+        return rowOf(Position.of(0, member), member);
+    }
+
+    private static byte[] rowOf(long hash, byte[] member) {
+        byte[] row = startOf(hash, member.length);
         System.arraycopy(member, 0, row, HASH_BYTES, member.length);
         return row;
     }
@@ -58,9 +67,9 @@ public final class Members {
     /** Returns a row that begins with {@code hash} and has free bytes behind it. */
     public static byte[] startOf(long hash, int freeBytes) {
         byte[] row = new byte[HASH_BYTES + freeBytes];
-        for (int i = 0; i < HASH_BYTES; i++) {
-            row[i] = (byte) (hash >>> Byte.SIZE * (HASH_BYTES - 1 - i));
-        }
+        row[0] = (byte) (hash >>> 40);
+        row[1] = (byte) (hash >>> 32);
+        INTS.set(row, 2, (int) hash);
         return row;
     }
 
@@ -95,12 +104,14 @@ public final class Members {
 
     /** Returns whether this value has the member at which a cursor of any value stands. */
     public boolean contains(Cursor other) {
-        return rows != null && rows.contains(other.row);
+        return rows != null && rows.contains(rowOf(other.hash, other.member));
     }
 
     /** Compares the members of two cursors, in the order that the members of all values have. */
     public static int compare(Cursor first, Cursor second) {
-        return Arrays.compareUnsigned(first.row, second.row);
+        return first.hash != second.hash
+                ? Long.compare(first.hash, second.hash)
+                : Arrays.compareUnsigned(first.member, second.member);
     }
 
     /** Writes a member. Returns whether it is new. */
@@ -117,6 +128,16 @@ public final class Members {
     public boolean add(byte[] member) {
         byte[] row = rowOf(member);
         return !rows().contains(row) && rows().put(row, NO_VALUE);
+    }
+
+    /** Like {@link #add} for each member of a list, in a value without members. The members are different, and quickest in their order. */
+    public void fill(Tx tx, List<byte[]> members) {
+        try (Rows.Appender end = rows().append()) {
+            for (byte[] member : members) {
+                tx.step(1); // The search of add.
+                end.add(rowOf(member), NO_VALUE);
+            }
+        }
     }
 
     /**
@@ -155,7 +176,8 @@ public final class Members {
     /** Moves over the members. */
     public static final class Cursor implements ScanRequest.Cursor {
         private final Rows.Cursor cursor;
-        private byte[] row = {};
+        private long hash;
+        private byte[] member = NO_VALUE;
 
         public Cursor(Rows.Cursor cursor) {
             this.cursor = cursor;
@@ -166,22 +188,19 @@ public final class Members {
             if (!cursor.next()) {
                 return false;
             }
-            row = cursor.row();
+            hash = cursor.head() >>> Long.SIZE - Byte.SIZE * HASH_BYTES;
+            member = cursor.row(HASH_BYTES);
             return true;
         }
 
         @Override
         public long hash() {
-            long hash = 0;
-            for (int i = 0; i < HASH_BYTES; i++) {
-                hash = hash << Byte.SIZE | row[i] & 0xff;
-            }
             return hash;
         }
 
         @Override
         public byte[] member() {
-            return Arrays.copyOfRange(row, HASH_BYTES, row.length);
+            return member;
         }
 
         @Override

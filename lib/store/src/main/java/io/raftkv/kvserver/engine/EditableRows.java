@@ -1,5 +1,8 @@
 package io.raftkv.kvserver.engine;
 
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
 /** Changes the rows of one value. A value that becomes too long for the row of its key moves to a tree of its own. */
 final class EditableRows extends StoredRows {
     /** The longest page with all rows of a value. */
@@ -158,7 +161,18 @@ final class EditableRows extends StoredRows {
             }
         }
         System.arraycopy(value, 0, editor.array(), editor.valueAt(), value.length);
-        tx.storeTree(key, editor.root(), more, count + (replace ? 0 : 1));
+        storeTree(editor.root(), more, count + (replace ? 0 : 1));
+    }
+
+    private void storeTree(long newRoot, long moreBytes, long newCount) {
+        tx.storeTree(key, newRoot, moreBytes, newCount);
+        changedTree(newRoot, newCount);
+    }
+
+    @Override
+    public Appender append() {
+        open();
+        return new RowAppender();
     }
 
     @Override
@@ -210,6 +224,66 @@ final class EditableRows extends StoredRows {
         tx.steps.change();
         long bytes = LogicalBytes.ofRow(editor.keyLength(), editor.valueLength());
         editor.remove();
-        tx.storeTree(key, editor.root(), -bytes, count - 1);
+        storeTree(editor.root(), -bytes, count - 1);
+    }
+
+    /** Builds whole pages while the rows are in order. Each row is counted at once, so that a limit ends the same writes as without it. */
+    private final class RowAppender implements Appender {
+        /** Null if the rows are stored singly. */
+        private @Nullable TreeBuilder builder;
+
+        private byte[] lastRow = NO_KEY;
+        private long rows;
+        private long bytes;
+
+        RowAppender() {
+            if (count == 0) {
+                builder = new TreeBuilder(tx.pages);
+                builder.begin(type != Type.LIST);
+            }
+        }
+
+        @Override
+        public void add(byte[] row, byte[] value) {
+            if (type != Type.LIST && rows > 0 && Arrays.compareUnsigned(lastRow, row) >= 0) {
+                close();
+            }
+            if (builder != null) {
+                build(builder, row, value);
+            } else if (type == Type.LIST) {
+                insert(size(), value);
+            } else {
+                put(row, value);
+            }
+        }
+
+        private void build(TreeBuilder tree, byte[] row, byte[] value) {
+            tx.steps.addChange((long) row.length + value.length);
+            int at = tree.add(row, value.length);
+            System.arraycopy(value, 0, tree.array(), at, value.length);
+            long more = LogicalBytes.ofRow(row.length, value.length);
+            int copied = type == Type.LIST ? 0 : TreeEditor.MAX_LEAF_BYTES;
+            lastRow = row;
+            lastRank = rows++;
+            bytes += more;
+            tx.builtRow(key, more, copied + more, bytes);
+        }
+
+        @Override
+        public void close() {
+            TreeBuilder tree = builder;
+            builder = null;
+            if (tree == null || rows == 0) {
+                return;
+            }
+            tx.forgetBuilt(bytes);
+            if (tree.isLeafWithin(MAX_PACKED_BYTES)) {
+                int length = Page.length(tree.array(), 0);
+                System.arraycopy(tree.array(), 0, packed, 0, length);
+                tx.storePacked(key, length, bytes);
+            } else {
+                storeTree(tree.finish(), bytes, rows);
+            }
+        }
     }
 }

@@ -54,7 +54,7 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
         this.deleted = deleted;
         this.totals = totals;
         this.databases = databases;
-        rowsEditor = new TreeEditor(pages);
+        rowsEditor = new TreeEditor(pages, search);
         keysEditor = new TreeEditor(pages);
     }
 
@@ -107,6 +107,21 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
         }
     }
 
+    /**
+     * Counts a row of a new tree as if the row were stored. {@link #forgetBuilt} must precede the storing of the tree.
+     *
+     * @param written see {@link #wroteRows}
+     * @param allBytes the logical bytes of all rows until now
+     */
+    void builtRow(Key key, long bytes, long written, long allBytes) {
+        account(0, 0, bytes);
+        wroteTree(key, NewPages.ofRows(written), NewPages.ofRows(allBytes));
+    }
+
+    void forgetBuilt(long allBytes) {
+        account(0, 0, -allBytes);
+    }
+
     private void wroteTree(Key key, long more, long most) {
         if (newPages != null) {
             newPages.changed(database.number, key, more, most);
@@ -132,6 +147,7 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
 
             isPresent = keysEditor.find(database.keys, key, paths);
             located = key;
+            setFound(null);
         }
         return isPresent;
     }
@@ -141,7 +157,10 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
         if (!locate(key)) {
             return false;
         }
-        enter(keysEditor.array(), keysEditor.valueAt(), keysEditor.valueLength());
+        if (!isFound(key)) {
+            enter(keysEditor.array(), keysEditor.valueAt(), keysEditor.valueLength());
+            setFound(key);
+        }
         return true;
     }
 
@@ -297,28 +316,32 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
      * @return where the payload is in the array of {@link #keysEditor}
      */
     private int resize(Key key, boolean tree, int payloadLength) {
-        if (!locate(key)) {
+        if (!find(key)) {
             throw new IllegalStateException("the command has removed key " + key);
         }
-        int at = keysEditor.valueAt();
-        int length = keysEditor.valueLength();
-        long old = StoredValue.number(keysEditor.array(), at);
-        long deadline = StoredValue.deadlineMs(old, keysEditor.array(), at + length);
-        FieldTimes fields = StoredValue.fieldTimes(old, keysEditor.array(), at + length);
-        int newLength = StoredValue.frameBytes(old) + payloadLength;
-        keysEditor.resize(newLength);
+        long old = head;
+        int length = StoredValue.frameBytes(old) + payloadLength;
+        long deadline = foundDeadlineMs();
+        FieldTimes fields = foundFieldTimes();
+        if (payloadLength == payloadLength()) {
+            keysEditor.edit();
+        } else {
+            keysEditor.resize(length);
+        }
         changed(key);
         byte[] a = keysEditor.array();
-        at = keysEditor.valueAt();
+        int at = keysEditor.valueAt();
         StoredValue.setNumber(a, at, StoredValue.withVersion(StoredValue.withTree(old, tree), index));
-        StoredValue.setTimes(old, a, at + newLength, deadline, fields);
-        return at + StoredValue.HEAD_BYTES;
+        StoredValue.setTimes(old, a, at + length, deadline, fields);
+        enter(a, at, length);
+        setFound(key);
+        return payloadAt();
     }
 
     /** Stores the rows in {@link #packed}. */
     void storePacked(Key key, int length, long moreBytes) {
         int at = resize(key, false, length);
-        System.arraycopy(packed, 0, keysEditor.array(), at, length);
+        System.arraycopy(packed, 0, foundArray(), at, length);
         account(0, 0, moreBytes);
     }
 
@@ -327,7 +350,7 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
         find(key);
         long bytes = foundBytes();
         int at = resize(key, true, StoredValue.ROWS_TREE_BYTES);
-        byte[] a = keysEditor.array();
+        byte[] a = foundArray();
         StoredValue.setNumber(a, at, root);
         StoredValue.setNumber(a, at + Long.BYTES, bytes + moreBytes);
         StoredValue.setNumber(a, at + 2 * Long.BYTES, count);

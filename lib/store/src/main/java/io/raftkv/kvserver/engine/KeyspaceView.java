@@ -77,18 +77,28 @@ class KeyspaceView implements View {
     }
 
     /** Finds a key, whether or not it has expired. Most reads ask several times: for the size, the type and the value. */
-    @SuppressWarnings("ReferenceEquality") // An equal key is only searched again.
     boolean find(Key key) {
-        if (key == foundKey && foundAtChanges == database.changes) {
+        if (isFound(key)) {
             return true;
         }
         if (!keys.find(database.keys, key, paths)) {
             return false;
         }
         enter(keys);
+        setFound(key);
+        return true;
+    }
+
+    /** Returns whether the value that was found last belongs to this key, and has not moved. */
+    @SuppressWarnings("ReferenceEquality") // An equal key is only searched again.
+    final boolean isFound(Key key) {
+        return key == foundKey && foundAtChanges == database.changes;
+    }
+
+    /** Notes the key of the value that was entered last, or null to search each key again. */
+    final void setFound(@Nullable Key key) {
         foundKey = key;
         foundAtChanges = database.changes;
-        return true;
     }
 
     @Override
@@ -275,14 +285,15 @@ class KeyspaceView implements View {
     public byte[] get(Key key, long from, long to) {
         findPart(key, from, to);
         byte[] part = new byte[Math.toIntExact(to - from)];
-        copyFound(from, part);
+        visitFound(
+                from, to, (offset, a, start, bytes) -> System.arraycopy(a, start, part, (int) (offset - from), bytes));
         return part;
     }
 
     @Override
-    public void copy(Key key, long from, byte[] target) {
-        findPart(key, from, from + target.length);
-        copyFound(from, target);
+    public void visit(Key key, long from, long to, PartVisitor visitor) {
+        findPart(key, from, to);
+        visitFound(from, to, visitor);
     }
 
     /** Finds a string, and counts the copy of a part. The key may be absent if the part is empty. */
@@ -300,14 +311,14 @@ class KeyspaceView implements View {
         }
     }
 
-    private void copyFound(long from, byte[] target) {
-        if (target.length == 0) {
+    private void visitFound(long from, long to, PartVisitor visitor) {
+        if (from == to) {
             return;
         }
         if (StoredValue.hasTree(head)) {
-            longStrings.copy(payloadNumber(0), from, target);
+            longStrings.visit(payloadNumber(0), from, to, visitor);
         } else {
-            System.arraycopy(array, payloadAt() + (int) from, target, 0, target.length);
+            visitor.visit(from, array, payloadAt() + (int) from, (int) (to - from));
         }
     }
 

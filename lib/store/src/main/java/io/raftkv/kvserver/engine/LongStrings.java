@@ -12,6 +12,8 @@ final class LongStrings {
     /** With the heads of row, page and slot, a piece takes at most 4 KiB. The number is part of the snapshot format. */
     static final int PIECE_BYTES = 4_000;
 
+    private static final byte[] ZEROS = new byte[PIECE_BYTES];
+
     private final TreeReader reader;
 
     LongStrings(Pages pages) {
@@ -25,26 +27,30 @@ final class LongStrings {
     /** Returns the bytes {@code [from, to)}. */
     byte[] read(long root, long from, long to) {
         byte[] value = new byte[Math.toIntExact(to - from)];
-        copy(root, from, value);
+        visit(root, from, to, (offset, a, at, length) -> System.arraycopy(a, at, value, (int) (offset - from), length));
         return value;
     }
 
-    /** Fills an array with the bytes that begin at {@code from}. */
-    void copy(long root, long from, byte[] target) {
-        long to = from + target.length;
-        int[] filled = {0};
+    /** Visits the bytes {@code [from, to)} in order, with the zeros that are not stored. */
+    void visit(long root, long from, long to, View.PartVisitor visitor) {
+        long[] visited = {from};
         forEach(root, from, to, (piece, a, at, length) -> {
             long start = piece * PIECE_BYTES;
-            int skipped = (int) Math.max(0, from - start);
-            int copied = (int) Math.min(length, to - start) - skipped;
-            if (copied > 0) {
-                int place = (int) (start + skipped - from);
-                Arrays.fill(target, filled[0], place, (byte) 0);
-                System.arraycopy(a, at + skipped, target, place, copied);
-                filled[0] = place + copied;
+            long first = Math.max(from, start);
+            long end = Math.min(to, start + length);
+            if (first < end) {
+                visitZeros(visited[0], first, visitor);
+                visitor.visit(first, a, at + (int) (first - start), (int) (end - first));
+                visited[0] = end;
             }
         });
-        Arrays.fill(target, filled[0], target.length, (byte) 0);
+        visitZeros(visited[0], to, visitor);
+    }
+
+    private static void visitZeros(long from, long to, View.PartVisitor visitor) {
+        for (long offset = from; offset < to; offset += ZEROS.length) {
+            visitor.visit(offset, ZEROS, 0, (int) Math.min(ZEROS.length, to - offset));
+        }
     }
 
     /** Visits the stored pieces that contain some of the bytes {@code [from, to)}, in order. */

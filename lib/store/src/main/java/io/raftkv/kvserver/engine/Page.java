@@ -39,6 +39,9 @@ final class Page {
     static final int INNER = 4;
 
     static final int KEY_HEAD_BYTES = Long.BYTES;
+    /** Four numbers of 16 bits that are 1. */
+    private static final long EACH_CHAR = 0x0001_0001_0001_0001L;
+
     private static final VarHandle CHAR = MethodHandles.byteArrayViewVarHandle(char[].class, ByteOrder.LITTLE_ENDIAN);
     private static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
@@ -54,7 +57,12 @@ final class Page {
 
     /** Returns the bytes of a page. */
     static int length(int format, int count, int rowBytes) {
-        return HEAD_BYTES + count * (endBytes(format) + fixedBytes(format)) + rowBytes;
+        return HEAD_BYTES + count * indexBytes(format) + rowBytes;
+    }
+
+    /** Returns the bytes that each row takes outside the part of the page with the rows. */
+    static int indexBytes(int format) {
+        return endBytes(format) + fixedBytes(format);
     }
 
     private static int endBytes(int format) {
@@ -105,7 +113,7 @@ final class Page {
     /** Returns where the first row is in the array. */
     private static int rows(byte[] a, int page) {
         int format = format(a, page);
-        return page + HEAD_BYTES + count(a, page) * (endBytes(format) + fixedBytes(format));
+        return page + HEAD_BYTES + count(a, page) * indexBytes(format);
     }
 
     /** Returns the start of a row, which is the end of the previous one. The 0 before all ends serves the first row. */
@@ -126,7 +134,13 @@ final class Page {
     private static void moveEnds(byte[] a, int page, int format, int from, int to, int by) {
         if ((format & WIDE) == 0) {
             int last = page + HEAD_BYTES + to * Character.BYTES;
-            for (int at = page + HEAD_BYTES + from * Character.BYTES; at < last; at += Character.BYTES) {
+            int at = page + HEAD_BYTES + from * Character.BYTES;
+            for (;
+                    at <= last - Long.BYTES;
+                    at += Long.BYTES) { // Each end stays in its range, so none carries into the next.
+                LONG.set(a, at, (long) LONG.get(a, at) + by * EACH_CHAR);
+            }
+            for (; at < last; at += Character.BYTES) {
                 CHAR.set(a, at, (char) ((char) CHAR.get(a, at) + by));
             }
         } else {
@@ -217,16 +231,26 @@ final class Page {
     /** Returns a copy of a key. */
     static byte[] key(byte[] a, int page, int i) {
         int row = row(a, page, i);
-        byte[] key = new byte[keyLength(a, row)];
+        int length = keyLength(a, row);
+        return length == 0 ? new byte[0] : key(keyHead(a, page, i), a, keyRestAt(a, row), 0, length);
+    }
+
+    /**
+     * Returns a copy of the bytes {@code [from, length)} of a key.
+     *
+     * @param from at most {@link #KEY_HEAD_BYTES}
+     */
+    static byte[] key(long head, byte[] a, int restAt, int from, int length) {
+        byte[] key = new byte[length - from];
+        int inHead = Math.min(length, KEY_HEAD_BYTES) - from;
         if (key.length >= KEY_HEAD_BYTES) {
-            BIG_ENDIAN_LONG.set(key, 0, keyHead(a, page, i));
-            System.arraycopy(a, keyRestAt(a, row), key, KEY_HEAD_BYTES, key.length - KEY_HEAD_BYTES);
-        } else if (key.length > 0) {
-            long head = keyHead(a, page, i);
-            for (int j = 0; j < key.length; j++) {
-                key[j] = (byte) (head >>> 56 - 8 * j);
+            BIG_ENDIAN_LONG.set(key, 0, head << Byte.SIZE * from);
+        } else {
+            for (int i = 0; i < inHead; i++) {
+                key[i] = (byte) (head >>> 56 - Byte.SIZE * (from + i));
             }
         }
+        System.arraycopy(a, restAt, key, inHead, key.length - inHead);
         return key;
     }
 
@@ -235,11 +259,12 @@ final class Page {
         int rows = rows(a, page);
         int count = count(a, page);
         int length = KEY_HEAD_BYTES + rest.length;
+        int last = rest.length - 1; // Similar names often differ at the end.
         for (int i = from; i < count; i++) {
             int row = rows + start(a, page, i);
             if (keyLength(a, row) == length) {
                 int at = keyRestAt(a, row);
-                if (Arrays.equals(a, at, at + rest.length, rest, 0, rest.length)) {
+                if (last < 0 || a[at + last] == rest[last] && Arrays.equals(a, at, at + last, rest, 0, last)) {
                     return i;
                 }
             }
@@ -260,15 +285,15 @@ final class Page {
         int endBytes = endBytes(format);
         int fixedBytes = fixedBytes(format);
         int row = rows + endBytes + fixedBytes + start;
+        int ownEnd = ends + i * endBytes;
+        int head = heads + i * fixedBytes;
+        // The new row has three parts. All bytes between two of them move by the same distance.
         System.arraycopy(a, rows + start, a, row + length, end - start);
-        System.arraycopy(a, rows, a, rows + endBytes + fixedBytes, start);
+        System.arraycopy(a, head, a, head + endBytes + fixedBytes, rows + start - head);
+        System.arraycopy(a, ownEnd, a, ownEnd + endBytes, head - ownEnd);
         if (fixedBytes > 0) {
-            int head = heads + i * fixedBytes;
-            System.arraycopy(a, head, a, head + endBytes + fixedBytes, rows - head);
-            System.arraycopy(a, heads, a, heads + endBytes, head - heads);
             LONG.set(a, head + endBytes, head(key, keyLength));
         }
-        System.arraycopy(a, ends + i * endBytes, a, ends + (i + 1) * endBytes, heads - ends - i * endBytes);
         setEnd(a, page, format, i, start + length);
         moveEnds(a, page, format, i + 1, count + 1, length);
         CHAR.set(a, page, (char) (count + 1));
@@ -313,15 +338,11 @@ final class Page {
         int endBytes = endBytes(format);
         int fixedBytes = fixedBytes(format);
         moveEnds(a, page, format, i + 1, count, start - next);
-        System.arraycopy(a, ends + (i + 1) * endBytes, a, ends + i * endBytes, heads - ends - (i + 1) * endBytes);
-        if (fixedBytes > 0) {
-            int head = heads + i * fixedBytes;
-            System.arraycopy(a, heads, a, heads - endBytes, head - heads);
-            System.arraycopy(a, head + fixedBytes, a, head - endBytes, rows - head - fixedBytes);
-        }
-        int newRows = rows - endBytes - fixedBytes;
-        System.arraycopy(a, rows, a, newRows, start);
-        System.arraycopy(a, rows + next, a, newRows + start, end - next);
+        int nextEnd = ends + (i + 1) * endBytes;
+        int head = heads + i * fixedBytes;
+        System.arraycopy(a, nextEnd, a, nextEnd - endBytes, head - nextEnd);
+        System.arraycopy(a, head + fixedBytes, a, head - endBytes, rows + start - head - fixedBytes);
+        System.arraycopy(a, rows + next, a, rows - endBytes - fixedBytes + start, end - next);
         CHAR.set(a, page, (char) (count - 1));
     }
 
@@ -334,7 +355,7 @@ final class Page {
         int heads = fixed(target, targetPage);
         int newHeads = heads + added * endBytes(format);
         int rows = rows(target, targetPage);
-        int newRows = rows + added * (endBytes(format) + fixedBytes(format));
+        int newRows = rows + added * indexBytes(format);
         int start = start(a, page, from);
         System.arraycopy(target, rows, target, newRows, presentBytes);
         System.arraycopy(a, rows(a, page) + start, target, newRows + presentBytes, start(a, page, to) - start);
@@ -394,6 +415,11 @@ final class Page {
             sum += (long) LONG.get(a, rows + start(a, page, i));
         }
         return sum;
+    }
+
+    static void addChildCount(byte[] a, int page, int i, long more) {
+        int at = childCountAt(a, page, i);
+        LONG.set(a, at, (long) LONG.get(a, at) + more);
     }
 
     static void setChildCount(byte[] a, int page, int i, long count) {

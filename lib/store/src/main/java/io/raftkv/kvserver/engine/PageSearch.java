@@ -15,7 +15,6 @@ final class PageSearch {
     /** A path has so many bits for each of the lowest levels. */
     private static final int STEP_BITS = Character.SIZE;
 
-    private static final long NO_PATH = -1;
     private static final byte[] NO_KEY = {};
 
     /** Contains the key without its head, from {@link #restAt} on. */
@@ -36,7 +35,7 @@ final class PageSearch {
 
     private long path;
 
-    /** Begins at the root of a tree of rows. */
+    /** Begins at the root of a tree of rows. Tries the last path first: commands often use a row again, or its neighbour. */
     void begin(byte[] key, int newLength) {
         rest = key;
         restAt = Page.KEY_HEAD_BYTES;
@@ -44,7 +43,8 @@ final class PageSearch {
         head = Page.head(key, newLength);
         low = Long.MIN_VALUE;
         high = Long.MAX_VALUE;
-        guess = NO_PATH;
+        guess = path;
+        path = 0;
     }
 
     /** Begins at the root of a tree of keys, where the position is the head. */
@@ -59,7 +59,7 @@ final class PageSearch {
         high = Position.END ^ Long.MIN_VALUE;
     }
 
-    /** Returns the path from the root of a tree of keys until here. */
+    /** Returns the path from the root until here. */
     long path() {
         return path;
     }
@@ -71,13 +71,14 @@ final class PageSearch {
 
     /** Returns the index of the child that may contain the key. */
     int findChild(byte[] a, int page) {
-        int i = find(a, page, 1);
-        int child = i >= 0 ? i : -2 - i;
+        int count = Page.count(a, page);
         int heads = Page.fixed(a, page);
+        int i = find(a, page, heads, Page.INNER_FIXED_BYTES, 1, count);
+        int child = i >= 0 ? i : -2 - i;
         if (child > 0) {
             low = Page.headAt(a, heads, Page.INNER_FIXED_BYTES, child);
         }
-        if (child + 1 < Page.count(a, page)) {
+        if (child + 1 < count) {
             high = Page.headAt(a, heads, Page.INNER_FIXED_BYTES, child + 1);
         }
         return child;
@@ -85,13 +86,11 @@ final class PageSearch {
 
     /** Returns the index of the key in a leaf, or {@code -1 - index} of the row before which the key belongs. */
     int find(byte[] a, int page) {
-        return find(a, page, 0);
+        return find(a, page, Page.fixed(a, page), Page.KEY_HEAD_BYTES, 0, Page.count(a, page));
     }
 
-    private int find(byte[] a, int page, int first) {
-        int count = Page.count(a, page);
-        int heads = Page.fixed(a, page);
-        int width = Page.fixedBytes(Page.format(a, page));
+    /** Searches the rows {@code [first, count)}, whose heads begin at {@code heads} and are {@code width} bytes apart. */
+    private int find(byte[] a, int page, int heads, int width, int first, int count) {
         int level = Page.level(a, page);
         int from = (char) (guess >>> STEP_BITS * level);
         boolean isRight = from >= first
@@ -102,7 +101,9 @@ final class PageSearch {
             from = findHead(a, heads, width, first, count);
         }
         path |= step(level, from);
-        return from == count || Page.headAt(a, heads, width, from) != head ? -1 - from : findRest(a, page, from);
+        return from == count || Page.headAt(a, heads, width, from) != head
+                ? -1 - from
+                : findRest(a, page, heads, width, from, count);
     }
 
     /** Returns the index of the first row from {@code first} on whose head is not below that of the key. */
@@ -132,11 +133,9 @@ final class PageSearch {
     }
 
     /** Searches the rows from {@code from} on that have the same head. */
-    private int findRest(byte[] a, int page, int from) {
-        int heads = Page.fixed(a, page);
-        int width = Page.fixedBytes(Page.format(a, page));
+    private int findRest(byte[] a, int page, int heads, int width, int from, int count) {
         int low = from;
-        int high = Page.count(a, page) - 1;
+        int high = count - 1;
         while (low <= high) {
             int middle = low == from ? from : (low + high) >>> 1;
             int order = Page.headAt(a, heads, width, middle) == head ? compareRest(a, Page.row(a, page, middle)) : 1;

@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.engine;
 
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,11 +71,35 @@ public interface Rows {
     /** Inserts a row without a key before the row with this rank. */
     void insert(long rank, byte[] value);
 
+    /** Returns a quicker way to add many rows. The command must not use these rows or any key until it has closed the result. */
+    Appender append();
+
+    /** Appends rows without keys. */
+    default void appendAll(List<byte[]> values) {
+        byte[] noKey = {};
+        try (Appender end = append()) {
+            values.forEach(value -> end.add(noKey, value));
+        }
+    }
+
     /** Removes the row with this rank. */
     void removeAt(long rank);
 
     /** Replaces the value of the row with this rank. */
     void replaceAt(long rank, byte[] value);
+
+    /** Adds rows to a value. That is quickest if the value was empty, and the rows arrive in the order of their keys. */
+    interface Appender extends AutoCloseable {
+        /**
+         * Has the effect and the steps of {@link Rows#put}, or of {@link Rows#insert} at the end of a list.
+         *
+         * @param row empty in a list; the caller must not change the array
+         */
+        void add(byte[] row, byte[] value);
+
+        @Override
+        void close();
+    }
 
     /**
      * Stands between two rows and moves over them. {@link #previous} after {@link #next} returns the same row again. A cursor is valid until
@@ -88,7 +113,15 @@ public interface Rows {
         boolean previous();
 
         /** Returns a copy of the key of the row. */
-        byte[] row();
+        default byte[] row() {
+            return row(0);
+        }
+
+        /** Like {@link #row()}, without the first bytes, which are at most eight. Counts the steps and the memory of the whole key. */
+        byte[] row(int from);
+
+        /** Returns the first eight bytes of the key as a big-endian number, with zeros behind a shorter key. Counts no step. */
+        long head();
 
         /** Returns the length of the value in the row. */
         int length();

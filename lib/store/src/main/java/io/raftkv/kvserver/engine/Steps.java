@@ -70,8 +70,11 @@ final class Steps {
         }
     }
 
+    /** Counts a copy within a call that has its step already. */
     void addCopy(long bytes) {
-        add(bytes >>> KIB_BITS);
+        if (bytes >>> KIB_BITS != 0) {
+            add(bytes >>> KIB_BITS);
+        }
     }
 
     /** Must be called before each change. From then on, the command is ended only under a savepoint. */

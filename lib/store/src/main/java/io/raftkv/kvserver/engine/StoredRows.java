@@ -49,6 +49,14 @@ class StoredRows implements Rows {
         }
     }
 
+    /** Notes a change of the tree that this object has made. So the value need not be found again. */
+    final void changedTree(long newRoot, long newCount) {
+        changes = view.database.changes;
+        hasTree = true;
+        root = newRoot;
+        count = newCount;
+    }
+
     private void load() {
         changes = view.database.changes;
         exists = view.find(key) && StoredValue.type(view.head) == type;
@@ -74,12 +82,7 @@ class StoredRows implements Rows {
     /** Goes to a row with the reader. Returns whether it exists. */
     private boolean find(byte[] row) {
         refresh();
-        if (hasTree) {
-            return reader.find(root, row, row.length);
-        }
-        int i = findPacked(row);
-        reader.at(array, page, i);
-        return i >= 0;
+        return hasTree ? reader.find(root, row, row.length) : reader.find(array, page, row);
     }
 
     /** Returns the index of a row in the single page, as {@link PageSearch#find}. */
@@ -204,6 +207,11 @@ class StoredRows implements Rows {
     }
 
     @Override
+    public Appender append() {
+        throw refusal();
+    }
+
+    @Override
     public void removeAt(long rank) {
         throw refusal();
     }
@@ -282,11 +290,16 @@ class StoredRows implements Rows {
         }
 
         @Override
-        public byte[] row() {
+        public long head() {
+            return current().keyHead();
+        }
+
+        @Override
+        public byte[] row(int from) {
             TreeReader row = current();
             view.steps.addCopy(row.keyLength());
             view.steps.keep(row.keyLength());
-            return row.key();
+            return row.key(from);
         }
 
         @Override

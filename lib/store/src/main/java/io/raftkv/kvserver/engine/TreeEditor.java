@@ -24,7 +24,7 @@ final class TreeEditor {
     private static final byte[] NO_KEY = {};
 
     private final Pages pages;
-    private final PageSearch search = new PageSearch();
+    private final PageSearch search;
     /** The pages from the root to the leaf. */
     private final long[] places = new long[MAX_HEIGHT];
     /** The indexes of the children on the way, and of the row in the leaf. */
@@ -43,6 +43,12 @@ final class TreeEditor {
     }
 
     TreeEditor(Pages pages) {
+        this(pages, new PageSearch());
+    }
+
+    /** @param search see {@link TreeReader#TreeReader(Pages, PageSearch)} */
+    TreeEditor(Pages pages, PageSearch search) {
+        this.search = search;
         this.pages = pages;
     }
 
@@ -134,19 +140,21 @@ final class TreeEditor {
     }
 
     int keyLength() {
-        return Page.keyLength(array(), row());
+        byte[] a = array();
+        return Page.keyLength(a, row(a));
     }
 
     int valueAt() {
-        return Page.valueAt(array(), row());
+        byte[] a = array();
+        return Page.valueAt(a, row(a));
     }
 
     int valueLength() {
         return Page.valueLength(array(), Pages.offset(places[leaf]), indexes[leaf]);
     }
 
-    private int row() {
-        return Page.row(array(), Pages.offset(places[leaf]), indexes[leaf]);
+    private int row(byte[] a) {
+        return Page.row(a, Pages.offset(places[leaf]), indexes[leaf]);
     }
 
     /** Prepares the row for changes of its value in place. */
@@ -264,9 +272,7 @@ final class TreeEditor {
     private void addCount(int depth, long more) {
         for (int above = depth - 1; above >= 0; above--) {
             long place = places[above];
-            byte[] a = pages.array(place);
-            int page = Pages.offset(place);
-            Page.setChildCount(a, page, indexes[above], Page.childCount(a, page, indexes[above]) + more);
+            Page.addChildCount(pages.array(place), Pages.offset(place), indexes[above], more);
         }
     }
 
@@ -320,8 +326,12 @@ final class TreeEditor {
         int format = Page.format(Page.format(a, page), rowBytes);
         long place = pages.reserve(Page.length(format, to - from + moreRows, rowBytes));
         byte[] target = pages.array(place);
-        Page.init(target, Pages.offset(place), Page.level(a, page), format);
-        Page.append(a, page, from, to, target, Pages.offset(place));
+        if (to - from == Page.count(a, page) && format == Page.format(a, page)) {
+            System.arraycopy(a, page, target, Pages.offset(place), Page.length(a, page));
+        } else {
+            Page.init(target, Pages.offset(place), Page.level(a, page), format);
+            Page.append(a, page, from, to, target, Pages.offset(place));
+        }
         return place;
     }
 
@@ -363,14 +373,19 @@ final class TreeEditor {
     private void insert(int depth, byte[] key, int keyLength, int valueLength) {
         int rowBytes = Page.rowLength(keyLength, valueLength);
         int at = depth;
-        while (!hasRoom(at, rowBytes)) {
-            int height = leaf;
-            split(at, rowBytes, key, keyLength);
-            at += leaf - height;
+        byte[] a = pages.array(places[at]);
+        int length = Page.length(a, Pages.offset(places[at]));
+        int longer = length + Page.indexBytes(Page.format(a, Pages.offset(places[at]))) + rowBytes;
+        if (longer > maxBytes(at != leaf) || !Slabs.sameSlot(length, longer)) {
+            while (!hasRoom(at, rowBytes)) {
+                int height = leaf;
+                split(at, rowBytes, key, keyLength);
+                at += leaf - height;
+            }
+            ensure(at, 1, rowBytes);
+            a = pages.array(places[at]);
         }
-        ensure(at, 1, rowBytes);
-        long place = places[at];
-        Page.open(pages.array(place), Pages.offset(place), indexes[at], key, keyLength, valueLength);
+        Page.open(a, Pages.offset(places[at]), indexes[at], key, keyLength, valueLength);
     }
 
     private boolean hasRoom(int depth, int rowBytes) {
@@ -577,7 +592,7 @@ final class TreeEditor {
         pages.release(leftPlace);
         pages.release(rightPlace);
         Page.setChild(a, page, left, merged);
-        Page.setChildCount(a, page, left, Page.childCount(a, page, left) + Page.childCount(a, page, left + 1));
+        Page.addChildCount(a, page, left, Page.childCount(a, page, left + 1));
         indexes[depth] = left + 1;
         close(depth);
         settle(depth);

@@ -17,6 +17,12 @@ final class TreeReader {
     private int page;
     private int index;
 
+    // The parts of the row.
+    private int keyLength;
+    private int keyRestAt;
+    private int valueAt;
+    private int valueLength;
+
     TreeReader(Pages pages) {
         this(pages, new PageSearch());
     }
@@ -49,8 +55,35 @@ final class TreeReader {
         while (Page.level(array, page) > 0) {
             enter(Page.child(array, page, search.findChild(array, page)));
         }
-        index = search.find(array, page);
-        return index >= 0;
+        return findInLeaf();
+    }
+
+    /** Finds a row of a single page by its key. Returns whether it exists. */
+    boolean find(byte[] newArray, int newPage, byte[] key) {
+        array = newArray;
+        page = newPage;
+        search.begin(key, key.length);
+        return findInLeaf();
+    }
+
+    private boolean findInLeaf() {
+        return goToIfFound(search.find(array, page));
+    }
+
+    private boolean goToIfFound(int i) {
+        if (i >= 0) {
+            goTo(i);
+        }
+        return i >= 0;
+    }
+
+    private void goTo(int i) {
+        int row = Page.row(array, page, i);
+        index = i;
+        keyLength = Page.keyLength(array, row);
+        keyRestAt = Page.keyRestAt(array, row);
+        valueAt = keyRestAt + Math.max(0, keyLength - Page.KEY_HEAD_BYTES);
+        valueLength = row + Page.rowBytes(array, page, i, i + 1) - valueAt;
     }
 
     /** Returns the number of rows in a tree. */
@@ -89,14 +122,14 @@ final class TreeReader {
             }
             enter(Page.child(array, page, child));
         }
-        index = (int) rest;
+        goTo((int) rest);
     }
 
     /** Goes to a row of a single page. */
     void at(byte[] newArray, int newPage, int newIndex) {
         array = newArray;
         page = newPage;
-        index = newIndex;
+        goTo(newIndex);
     }
 
     /** Goes to another row of the same leaf. Returns whether the leaf has this row. */
@@ -105,7 +138,7 @@ final class TreeReader {
         if (i < 0 || i >= Page.count(array, page)) {
             return false;
         }
-        index = i;
+        goTo(i);
         return true;
     }
 
@@ -121,9 +154,7 @@ final class TreeReader {
 
     /** Goes to the next row of the leaf whose key continues with {@code rest} behind its head. Returns false, and stays, if there is none. */
     boolean findRest(byte[] rest) {
-        int found = Page.findRest(array, page, index, rest);
-        index = Math.max(index, found);
-        return found >= 0;
+        return goToIfFound(Page.findRest(array, page, index, rest));
     }
 
     private void enter(long place) {
@@ -142,28 +173,32 @@ final class TreeReader {
     }
 
     int keyLength() {
-        return Page.keyLength(array, Page.row(array, page, index));
+        return keyLength;
     }
 
     /** Returns where the key continues after its first eight bytes. */
     int keyRestAt() {
-        return Page.keyRestAt(array, Page.row(array, page, index));
+        return keyRestAt;
     }
 
     int valueAt() {
-        return Page.valueAt(array, Page.row(array, page, index));
+        return valueAt;
     }
 
     int valueLength() {
-        return Page.valueLength(array, page, index);
+        return valueLength;
     }
 
     byte[] key() {
-        return Page.key(array, page, index);
+        return key(0);
+    }
+
+    /** Returns a copy of the key without its first bytes, which are at most eight. */
+    byte[] key(int from) {
+        return Page.key(keyLength == 0 ? 0 : keyHead(), array, keyRestAt, from, keyLength);
     }
 
     byte[] value() {
-        int at = valueAt();
-        return Arrays.copyOfRange(array, at, at + valueLength());
+        return Arrays.copyOfRange(array, valueAt, valueAt + valueLength);
     }
 }

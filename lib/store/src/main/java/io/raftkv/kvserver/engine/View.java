@@ -80,9 +80,23 @@ public interface View {
      */
     byte[] get(Key key, long from, long to);
 
-    /** Like {@link #get(Key, long, long)}, into an array that the caller uses again. Fills the whole array. */
-    default void copy(Key key, long from, byte[] target) {
-        System.arraycopy(get(key, from, from + target.length), 0, target, 0, target.length);
+    /** Like {@link #get(Key, long, long)}, with the same steps but without a copy. Visits the bytes in their order, in parts that are not empty. */
+    default void visit(Key key, long from, long to, PartVisitor visitor) {
+        byte[] part = get(key, from, to);
+        if (part.length > 0) {
+            visitor.visit(from, part, 0, part.length);
+        }
+    }
+
+    /** Receives the parts of a string. */
+    @FunctionalInterface
+    interface PartVisitor {
+        /**
+         * Receives the bytes {@code [at, at + length)} of an array. Must not change or keep the array, or use the view.
+         *
+         * @param offset of the first byte in the string
+         */
+        void visit(long offset, byte[] array, int at, int length);
     }
 
     /**

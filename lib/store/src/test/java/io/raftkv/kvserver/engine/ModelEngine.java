@@ -697,6 +697,23 @@ public final class ModelEngine implements Engine {
         }
 
         @Override
+        public Appender append() {
+            return new Appender() {
+                @Override
+                public void add(byte[] row, byte[] newValue) {
+                    if (value.type == Type.LIST) {
+                        insert(size(), newValue);
+                    } else {
+                        put(row, newValue);
+                    }
+                }
+
+                @Override
+                public void close() {}
+            };
+        }
+
+        @Override
         public void removeAt(long rank) {
             rows.remove((int) rank);
             change();
@@ -727,8 +744,14 @@ public final class ModelEngine implements Engine {
                 }
 
                 @Override
-                public byte[] row() {
-                    return rows.get(current)[0].clone();
+                public long head() {
+                    return ByteBuffer.wrap(Arrays.copyOf(row(), Long.BYTES)).getLong();
+                }
+
+                @Override
+                public byte[] row(int from) {
+                    byte[] row = rows.get(current)[0];
+                    return Arrays.copyOfRange(row, from, row.length);
                 }
 
                 @Override

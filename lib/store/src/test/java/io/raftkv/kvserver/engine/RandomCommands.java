@@ -12,6 +12,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
 /** Executes random commands on an engine and on a model, and compares both. */
@@ -232,6 +233,9 @@ final class RandomCommands {
             value = new Value(type, index);
             database.keys.put(key, value);
         }
+        if (random.nextInt(value.size() == 0 ? 8 : 50) == 0) {
+            append(rows, value);
+        }
         boolean grows = random.nextInt(10) < 7;
         for (int changes = random.nextInt(random.nextInt(10) == 0 ? 300 : 10); changes > 0; changes--) {
             if (random.nextInt(20) == 0) {
@@ -252,6 +256,29 @@ final class RandomCommands {
             // The engine deletes the value at the end of the command.
             assertThat(tx.contains(key)).isTrue();
         }
+    }
+
+    /** Appends rows that are in order, except for a few. */
+    private void append(Rows rows, Value value) {
+        List<byte[]> keys = Stream.generate(this::row)
+                .limit(1 + random.nextInt(random.nextInt(10) == 0 ? 300 : 10))
+                .sorted(Arrays::compareUnsigned)
+                .toList();
+        try (Rows.Appender end = rows.append()) {
+            for (byte[] key : keys) {
+                byte[] added = value();
+                if (value.type == Type.LIST) {
+                    end.add(new byte[0], added);
+                    value.list.add(added);
+                } else {
+                    byte[] row = random.nextInt(100) == 0 ? row() : key;
+                    end.add(row, added);
+                    value.rows.put(row, added);
+                }
+            }
+        }
+        value.version = index;
+        assertThat(rows.size()).isEqualTo(value.size());
     }
 
     private boolean changeList(Rows rows, List<byte[]> list, boolean grows) {
@@ -362,6 +389,12 @@ final class RandomCommands {
             assertThat(view.length(key)).isEqualTo(length);
             assertThat(view.get(key, length / 3, length / 2))
                     .isEqualTo(Arrays.copyOfRange(value.string, length / 3, length / 2));
+            ByteBuffer visited = ByteBuffer.allocate(length / 2 - length / 3);
+            view.visit(key, length / 3, length / 2, (offset, array, at, bytes) -> {
+                assertThat(offset).isEqualTo(length / 3 + visited.position());
+                visited.put(array, at, bytes);
+            });
+            assertThat(visited.flip()).isEqualTo(ByteBuffer.wrap(value.string, length / 3, visited.capacity()));
             assertWrongType(() -> view.rows(key, Type.HASH));
         } else {
             assertWrongType(() -> view.get(key));
@@ -387,7 +420,13 @@ final class RandomCommands {
         } else {
             for (Map.Entry<byte[], byte[]> each : value.rows.entrySet()) {
                 assertThat(up.next()).isTrue();
-                assertThat(up.row()).isEqualTo(each.getKey());
+                byte[] key = each.getKey();
+                int from = Math.min(key.length, i % (Long.BYTES + 1));
+                assertThat(up.row()).isEqualTo(key);
+                assertThat(up.row(from)).isEqualTo(Arrays.copyOfRange(key, from, key.length));
+                assertThat(up.head())
+                        .isEqualTo(
+                                ByteBuffer.wrap(Arrays.copyOf(key, Long.BYTES)).getLong());
                 assertThat(up.value()).isEqualTo(each.getValue());
                 assertThat(reversed.get(--i)).isEqualTo(each.getValue());
             }

@@ -10,7 +10,6 @@ import io.raftkv.kvserver.command.hash.Hash;
 import io.raftkv.kvserver.command.stream.StreamRestore;
 import io.raftkv.kvserver.command.zset.SortedSet;
 import io.raftkv.kvserver.engine.Key;
-import io.raftkv.kvserver.engine.Rows;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.Type;
 import io.raftkv.protocol.Feature;
@@ -94,10 +93,7 @@ public final class ValueRestorer {
         } else if (value instanceof RdbValue.Scores scores) {
             return new Part(Type.ZSET, sortedSet(scores));
         } else if (value instanceof RdbValue.Elements elements) {
-            return new Part(Type.LIST, (tx, key) -> {
-                Rows list = tx.create(key, Type.LIST);
-                elements.elements().forEach(element -> list.insert(list.size(), element));
-            });
+            return new Part(Type.LIST, (tx, key) -> tx.create(key, Type.LIST).appendAll(elements.elements()));
         }
         return new Part(
                 Type.STREAM,

@@ -159,11 +159,9 @@ public final class KeyCommands {
             tx.select(database);
             tx.remove(to);
             Rows copy = tx.create(to, type);
-            for (int i = 0; i < copied.size(); i += 2) {
-                if (type == Type.LIST) {
-                    copy.insert(copy.size(), copied.get(i + 1));
-                } else {
-                    copy.put(copied.get(i), copied.get(i + 1));
+            try (Rows.Appender end = copy.append()) {
+                for (int i = 0; i < copied.size(); i += 2) {
+                    end.add(copied.get(i), copied.get(i + 1));
                 }
             }
             copy.setTimes(times);

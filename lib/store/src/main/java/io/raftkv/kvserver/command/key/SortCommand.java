@@ -53,7 +53,14 @@ public final class SortCommand {
     private SortCommand() {}
 
     @SuppressWarnings("ArrayRecordComponent") // Never compared by equals.
-    private record Scored(double score, byte[] element) {}
+    private record Scored(double score, byte[] element) implements Comparable<Scored> {
+        @Override
+        public int compareTo(Scored other) {
+            return score == other.score
+                    ? Arrays.compareUnsigned(element, other.element)
+                    : Double.compare(score, other.score);
+        }
+    }
 
     @SuppressWarnings("ArrayRecordComponent") // Never compared by equals.
     private record Named(byte @Nullable [] by, byte[] element) {}
@@ -92,8 +99,7 @@ public final class SortCommand {
         tx.step(sorted.size());
         tx.remove(destination);
         if (!sorted.isEmpty()) {
-            Rows list = tx.create(destination, Type.LIST);
-            sorted.forEach(element -> list.insert(list.size(), element));
+            tx.create(destination, Type.LIST).appendAll(sorted);
         }
         return RespValue.integer(sorted.size());
     }
@@ -190,10 +196,9 @@ public final class SortCommand {
             if (Double.isNaN(score)) {
                 throw new CommandException("ERR One or more scores can't be converted into double");
             }
-            scored.add(new Scored(score + 0.0, element)); // Makes -0 equal to 0.
+            scored.add(new Scored(score, element));
         }
-        Comparator<Scored> order = Comparator.comparingDouble(Scored::score).thenComparing(Scored::element, BY_BYTES);
-        scored.sort(descends ? order.reversed() : order);
+        scored.sort(descends ? Comparator.reverseOrder() : null);
         return scored.stream().map(Scored::element).toList();
     }
 

@@ -390,8 +390,7 @@ public final class ListCommands {
         tx.step(elements.size());
         long deadlineMs = tx.deadlineMs(key);
         tx.remove(key);
-        Rows replacement = tx.create(key, Type.LIST);
-        elements.forEach(element -> replacement.insert(replacement.size(), element));
+        tx.create(key, Type.LIST).appendAll(elements);
         tx.expireAt(key, deadlineMs);
     }
 

@@ -248,8 +248,7 @@ public final class SetCommands {
         Key destination = args.key(1);
         tx.remove(destination);
         if (!members.isEmpty()) {
-            Members set = Members.change(tx, destination, Type.SET);
-            members.forEach(set::add);
+            Members.change(tx, destination, Type.SET).fill(tx, members);
         }
         return RespValue.integer(members.size());
     }

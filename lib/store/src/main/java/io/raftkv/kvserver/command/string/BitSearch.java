@@ -16,76 +16,90 @@ import java.util.Arrays;
 final class BitSearch {
     private static final int PIECE_BYTES = 16 * 1024;
     private static final byte[] ZEROS = new byte[PIECE_BYTES];
+    private static final byte[] ONES = BitOperation.not(new byte[PIECE_BYTES]);
     private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
     private final View view;
     private final Key key;
     private final Range bits;
-    private final boolean isSet;
 
-    /** Is used again while the pieces have the same length, so that it stays in the cache of the processor. */
-    private byte[] buffer = {};
+    /** The result until now. */
+    private long found;
 
-    /**
-     * @param bits must be a part of the string
-     * @param isSet the value of the bits that are searched
-     */
-    BitSearch(View view, Key key, Range bits, boolean isSet) {
+    /** @param bits must be a part of the string */
+    BitSearch(View view, Key key, Range bits) {
         this.view = view;
         this.key = key;
         this.bits = bits;
-        this.isSet = isSet;
     }
 
+    /** Returns the number of bits that are 1. */
     long count() {
-        long count = 0;
+        found = 0;
         for (long at = bits.from(); at < bits.to(); at = next(at)) {
-            count += count(piece(at));
+            visitPiece(at, this::count);
         }
-        return count;
+        return found;
     }
 
-    private static int count(byte[] piece) {
+    private void count(long offset, byte[] array, int at, int length) {
+        found += Integer.bitCount(array[at] & mask(offset));
+        if (length > 1) {
+            found += count(array, at + 1, length - 2)
+                    + Integer.bitCount(array[at + length - 1] & mask(offset + length - 1));
+        }
+    }
+
+    private static int count(byte[] array, int at, int length) {
         int count = 0;
-        int inWords = piece.length & -Long.BYTES;
-        for (int i = 0; i < inWords; i += Long.BYTES) {
-            count += Long.bitCount((long) LONGS.get(piece, i));
+        int words = length / Long.BYTES;
+        for (int i = 0; i < words; i++) {
+            count += Long.bitCount((long) LONGS.get(array, at + i * Long.BYTES));
         }
-        for (int i = inWords; i < piece.length; i++) {
-            count += Integer.bitCount(piece[i] & 0xff);
+        for (int i = words * Long.BYTES; i < length; i++) {
+            count += Integer.bitCount(array[at + i] & 0xff);
         }
         return count;
     }
 
-    /** Returns the position of the first bit, or -1. */
-    long first() {
-        for (long at = bits.from(); at < bits.to(); at = next(at)) {
-            byte[] piece = piece(at);
-            int i = Arrays.mismatch(piece, 0, piece.length, ZEROS, 0, piece.length);
-            if (i >= 0) {
-                int place = Integer.numberOfLeadingZeros(piece[i] & 0xff) - (Integer.SIZE - Byte.SIZE);
-                return (at / Byte.SIZE + i) * Byte.SIZE + place;
+    /** Returns the position of the first bit with this value, or -1. */
+    long first(boolean isSet) {
+        byte[] others = isSet ? ZEROS : ONES;
+        found = -1;
+        for (long at = bits.from(); at < bits.to() && found < 0; at = next(at)) {
+            visitPiece(at, (offset, array, from, length) -> first(others, offset, array, from, length));
+        }
+        return found;
+    }
+
+    /** @param others bytes without such a bit */
+    private void first(byte[] others, long offset, byte[] array, int at, int length) {
+        for (int i = 0; i < length && found < 0; i++) { // Continues only if the bit lies outside the range.
+            int skipped = Arrays.mismatch(array, at + i, at + length, others, i, length);
+            if (skipped < 0) {
+                return;
+            }
+            i += skipped;
+            int matches = (array[at + i] ^ others[0]) & mask(offset + i);
+            if (matches != 0) {
+                found = (offset + i) * Byte.SIZE + Integer.numberOfLeadingZeros(matches) - (Integer.SIZE - Byte.SIZE);
             }
         }
-        return -1;
+    }
+
+    /** Returns the bits of a byte that are in the range. */
+    private int mask(long offset) {
+        long before = Math.max(0, bits.from() - offset * Byte.SIZE);
+        long behind = Math.max(0, (offset + 1) * Byte.SIZE - bits.to());
+        return 0xff >>> before & 0xff << behind;
     }
 
     private long next(long at) {
         return Math.min(bits.to(), (at / Byte.SIZE + PIECE_BYTES) * Byte.SIZE);
     }
 
-    /** Returns the bytes that contain the bits {@code [at, next(at))}. A bit is 1 if it is in the range and has the value. */
-    private byte[] piece(long at) {
-        long end = next(at);
-        int length = (int) ((end + Byte.SIZE - 1) / Byte.SIZE - at / Byte.SIZE);
-        byte[] piece = buffer.length == length ? buffer : new byte[length];
-        buffer = piece;
-        view.copy(key, at / Byte.SIZE, piece);
-        if (!isSet) {
-            BitOperation.not(piece);
-        }
-        piece[0] &= (byte) (0xff >>> at % Byte.SIZE);
-        piece[piece.length - 1] &= (byte) (0xff << (-end & 7));
-        return piece;
+    /** Visits the bytes that contain the bits {@code [at, next(at))}. */
+    private void visitPiece(long at, View.PartVisitor visitor) {
+        view.visit(key, at / Byte.SIZE, (next(at) + Byte.SIZE - 1) / Byte.SIZE, visitor);
     }
 }

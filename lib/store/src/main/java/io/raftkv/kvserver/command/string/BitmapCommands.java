@@ -105,7 +105,7 @@ public final class BitmapCommands {
         } else if (args.count() != 2) {
             throw new CommandException(Errors.SYNTAX);
         }
-        return RespValue.integer(new BitSearch(view, key, bits, true).count());
+        return RespValue.integer(new BitSearch(view, key, bits).count());
     }
 
     /** Checks {@code [first [last [BIT | BYTE]]]}. Early entries ignore these arguments if the key is absent. */
@@ -161,7 +161,7 @@ public final class BitmapCommands {
         boolean hasEnd = args.count() > 4;
         long last = hasEnd ? args.integer(4) : -1;
         Range bits = range(length, first, last, isInBits);
-        long position = new BitSearch(view, key, bits, bit == 1).first();
+        long position = new BitSearch(view, key, bits).first(bit == 1);
         // Without an end, zeros follow the string.
         boolean isAfterEnd = position < 0 && bit == 0 && !hasEnd && !bits.isEmpty();
         return RespValue.integer(isAfterEnd ? length * Byte.SIZE : position);

@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.command.zset;
 
 import io.raftkv.kvserver.command.Args;
+import io.raftkv.kvserver.command.Members;
 import io.raftkv.kvserver.command.Range;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Position;
@@ -8,7 +9,9 @@ import io.raftkv.kvserver.engine.Rows;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
-import java.nio.ByteBuffer;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -48,8 +51,11 @@ public final class SortedSet {
     private static final int ITEM_BYTES = 24;
 
     /** By score, then by the bytes of the member. 0 and -0 are equal. */
-    static final Comparator<Item> BY_RANK = Comparator.comparingDouble((Item item) -> item.score() + 0.0)
-            .thenComparing(Item::member, Arrays::compareUnsigned);
+    static final Comparator<Item> BY_RANK = (first, second) -> first.score() == second.score()
+            ? Arrays.compareUnsigned(first.member(), second.member())
+            : Double.compare(first.score(), second.score());
+
+    private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
     /** A member and its score. */
     @SuppressWarnings("ArrayRecordComponent") // Never compared by equals.
@@ -98,15 +104,33 @@ public final class SortedSet {
         }
         tx.step(2L * members.size());
         tx.remove(key);
-        // Rows that arrive in their order fill one page after the other, and leave no room in them.
-        SortedSet set = change(tx, key);
-        members.stream().sorted(BY_RANK).forEach(item -> set.rows()
-                .put(row(ordered(item.score()), item.member()), NO_BYTES));
-        record Hashed(long hash, Item item) {}
-        members.stream()
-                .map(item -> new Hashed(hash(item.member()), item))
-                .sorted(Comparator.comparingLong(Hashed::hash))
-                .forEach(hashed -> set.index(hashed.item.member(), hashed.item.score()));
+        List<Item> byRank = new ArrayList<>(members);
+        byRank.sort(BY_RANK);
+        try (Rows.Appender end = tx.create(key, Type.ZSET).append()) {
+            byRank.forEach(item -> end.add(row(ordered(item.score()), item.member()), NO_BYTES));
+            for (Hashed next : byHash(members)) {
+                end.add(
+                        row(INDEX | next.hash(), next.item().member()),
+                        row(ordered(next.item().score()), NO_BYTES));
+            }
+        }
+    }
+
+    private record Hashed(long hash, Item item) {}
+
+    /** Sorts members by their hashes. Those with equal hashes keep their order. */
+    private static Hashed[] byHash(List<Item> members) {
+        Hashed[] hashed = new Hashed[members.size()];
+        Arrays.setAll(hashed, i -> new Hashed(hash(members.get(i).member()), members.get(i)));
+        // Numbers are sorted much faster than objects. Each has the high bits of a hash, and an index.
+        long indexMask = -1L >>> Long.numberOfLeadingZeros(hashed.length | 1);
+        long[] order = new long[hashed.length];
+        Arrays.setAll(order, i -> hashed[i].hash() * (Long.MAX_VALUE / Members.END) & ~indexMask | i);
+        Arrays.sort(order);
+        Hashed[] sorted = new Hashed[hashed.length];
+        Arrays.setAll(sorted, i -> hashed[(int) (order[i] & indexMask)]);
+        Arrays.sort(sorted, Comparator.comparingLong(Hashed::hash)); // For the low bits.
+        return sorted;
     }
 
     /** Returns a number whose unsigned order is that of the scores. */
@@ -120,10 +144,10 @@ public final class SortedSet {
     }
 
     private static byte[] row(long head, byte[] member) {
-        return ByteBuffer.allocate(Long.BYTES + member.length)
-                .putLong(head)
-                .put(member)
-                .array();
+        byte[] row = new byte[Long.BYTES + member.length];
+        LONGS.set(row, 0, head);
+        System.arraycopy(member, 0, row, Long.BYTES, member.length);
+        return row;
     }
 
     private static byte[] indexRow(byte[] member) {
@@ -165,7 +189,7 @@ public final class SortedSet {
             return Double.NaN;
         } else if (hasIndex()) {
             byte[] value = rows.get(indexRow(member));
-            return value == null ? Double.NaN : score(ByteBuffer.wrap(value).getLong());
+            return value == null ? Double.NaN : score((long) LONGS.get(value, 0));
         }
         long head = rows.findHead(member);
         return head == -1 ? Double.NaN : score(head);
@@ -308,9 +332,9 @@ public final class SortedSet {
     /** Returns the members in the order of their hashes, from the first one whose hash is {@code hash} or higher. The key must exist. */
     Iterator<Item> byHash(long hash) {
         if (!hasIndex()) {
-            return items(new Range(0, size())).stream()
-                    .filter(item -> hash(item.member()) >= hash)
-                    .sorted(Comparator.comparingLong(item -> hash(item.member())))
+            return Arrays.stream(byHash(items(new Range(0, size()))))
+                    .filter(next -> next.hash() >= hash)
+                    .map(Hashed::item)
                     .iterator();
         }
         long first = rows().rank(row(INDEX | hash, NO_BYTES));
@@ -318,10 +342,7 @@ public final class SortedSet {
         return LongStream.range(first, rows().size())
                 .mapToObj(rank -> {
                     at.next();
-                    byte[] row = at.row();
-                    return new Item(
-                            Arrays.copyOfRange(row, Long.BYTES, row.length),
-                            score(ByteBuffer.wrap(at.value()).getLong()));
+                    return new Item(at.row(Long.BYTES), score((long) LONGS.get(at.value(), 0)));
                 })
                 .iterator();
     }
@@ -333,7 +354,8 @@ public final class SortedSet {
 
         private final boolean descends;
         private long left;
-        private byte[] row = NO_BYTES;
+        private long head;
+        private byte[] member = NO_BYTES;
 
         private Cursor(Rows.@Nullable Cursor cursor, long count, boolean descends) {
             this.cursor = cursor;
@@ -348,16 +370,17 @@ public final class SortedSet {
             }
             left--;
             boolean moved = descends ? cursor.previous() : cursor.next();
-            row = cursor.row();
+            head = cursor.head();
+            member = cursor.row(Long.BYTES);
             return moved;
         }
 
         public byte[] member() {
-            return Arrays.copyOfRange(row, Long.BYTES, row.length);
+            return member;
         }
 
         public double score() {
-            return SortedSet.score(ByteBuffer.wrap(row).getLong());
+            return SortedSet.score(head);
         }
 
         Item item() {

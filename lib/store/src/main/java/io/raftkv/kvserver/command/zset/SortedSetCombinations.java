@@ -248,7 +248,8 @@ public final class SortedSetCombinations {
         Source smallest = bySize.get(0);
         smallest.visit(item -> {
             double sum = orZero(aggregate.weighted(smallest.weight, item.score()));
-            for (Source other : bySize.subList(1, bySize.size())) {
+            for (int i = 1; i < bySize.size(); i++) {
+                Source other = bySize.get(i);
                 double score = other.score(item.member());
                 if (Double.isNaN(score)) {
                     return true;
@@ -260,10 +261,13 @@ public final class SortedSetCombinations {
     }
 
     private static void subtract(List<Source> sources, Predicate<SortedSet.Item> visitor) {
-        List<Source> others = sources.subList(1, sources.size());
         sources.get(0).visit(item -> {
-            boolean isInOther = others.stream().anyMatch(other -> !Double.isNaN(other.score(item.member())));
-            return isInOther || visitor.test(item);
+            for (int i = 1; i < sources.size(); i++) {
+                if (!Double.isNaN(sources.get(i).score(item.member()))) {
+                    return true;
+                }
+            }
+            return visitor.test(item);
         });
     }
 }
