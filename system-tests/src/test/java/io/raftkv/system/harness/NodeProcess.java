@@ -41,6 +41,11 @@ public class NodeProcess implements AutoCloseable {
 
     /** Starts the process, and does not wait. The options may begin with a file. */
     public void launch(Build build, Object... options) throws IOException {
+        launchWith(JavaOptions.ofThisTest(), build, options);
+    }
+
+    /** Like {@link #launch}, with these options for the JVM. */
+    public void launchWith(String javaOptions, Build build, Object... options) throws IOException {
         Files.deleteIfExists(log);
         List<Object> words = new ArrayList<>(List.of("node"));
         words.addAll(List.of(options));
@@ -50,7 +55,7 @@ public class NodeProcess implements AutoCloseable {
         }
         String[] arguments = words.stream().map(String::valueOf).toArray(String[]::new);
         isRelease = !build.equals(Build.PRESENT);
-        process = build.start(log, JavaOptions.ofThisTest(), arguments);
+        process = build.start(log, javaOptions, arguments);
     }
 
     public void awaitStart() {
