@@ -47,7 +47,7 @@ final class BulkReader {
         if (filled < length || in.readableBytes() < 2) {
             return null;
         }
-        if (in.readByte() != '\r' || in.readByte() != '\n') {
+        if (in.readShort() != HeaderReader.CRLF) {
             throw new ProtocolError("expected CRLF after a bulk of " + length + " bytes");
         }
         byte[] complete = bytes;

@@ -7,6 +7,9 @@ final class HeaderReader {
     /** Returned if the line is not complete yet. The reader index is unchanged then. */
     static final long INCOMPLETE = Long.MIN_VALUE;
 
+    /** The end of a line, as a big-endian number. */
+    static final int CRLF = '\r' << Byte.SIZE | '\n';
+
     // Room for 20 digits, a sign and leading zeros. Longer numbers are refused, because the decoder would otherwise
     // wait for their end forever.
     private static final int MAX_NUMBER_BYTES = 32;
@@ -19,6 +22,26 @@ final class HeaderReader {
      * @param errorText message of the {@link ProtocolError} for anything else
      */
     static long number(ByteBuf in, String errorText) {
+        // Each call of a buffer has its checks. Most numbers have one or two digits, and need only one call.
+        int start = in.readerIndex();
+        int four = in.writerIndex() - start < Integer.BYTES ? 0 : in.getInt(start);
+        int first = (four >>> 24) - '0';
+        int second = (four >>> 16 & 0xff) - '0';
+        if (isDigit(first) && (four >>> 8 & 0xffff) == CRLF) {
+            in.readerIndex(start + 3);
+            return first;
+        } else if (isDigit(first) && isDigit(second) && (four & 0xffff) == CRLF) {
+            in.readerIndex(start + 4);
+            return 10L * first + second;
+        }
+        return anyNumber(in, errorText);
+    }
+
+    private static boolean isDigit(int value) {
+        return value >= 0 && value <= 9;
+    }
+
+    private static long anyNumber(ByteBuf in, String errorText) {
         int start = in.readerIndex();
         int available = in.writerIndex();
         int end = Math.min(available, start + MAX_NUMBER_BYTES);
