@@ -47,15 +47,16 @@ final class TreeBuilder {
         pages.relieve();
         OpenPage leaf = page(0);
         int rowBytes = Page.rowLength(key.length, valueLength);
-        if (!leaf.isEmpty() && !leaf.hasRoom(rowBytes)) {
-            close(leaf);
-        }
-        if (leaf.isEmpty()) {
-            leaf.separator = height == 1 ? NO_KEY : TreeEditor.separator(lastKey, key);
-        }
+        byte[] previous = lastKey;
         lastKey = key;
-        if (!leaf.hasRoom(rowBytes)) {
-            return addAlone(leaf.separator, key, valueLength);
+        if (leaf.isEmpty() || !leaf.hasRoom(rowBytes)) {
+            if (!leaf.isEmpty()) {
+                close(leaf);
+            }
+            leaf.separator = height == 1 ? NO_KEY : TreeEditor.separator(previous, key);
+            if (!leaf.hasRoom(rowBytes)) {
+                return addAlone(leaf.separator, key, valueLength);
+            }
         }
         array = leaf.bytes;
         return leaf.add(key, valueLength);

@@ -18,6 +18,7 @@ import io.raftkv.protocol.Feature;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -250,8 +251,12 @@ public final class ListCommands {
 
     private static RespValue push(Tx tx, Args args, boolean left) {
         Rows list = tx.create(args.key(1), Type.LIST);
-        for (int i = 2; i < args.count(); i++) {
-            list.insert(left ? 0 : list.size(), args.get(i));
+        if (!left && args.count() > 3) {
+            list.appendAll(Arrays.asList(args.all()).subList(2, args.count()));
+        } else {
+            for (int i = 2; i < args.count(); i++) {
+                list.insert(left ? 0 : list.size(), args.get(i));
+            }
         }
         return RespValue.integer(list.size());
     }
