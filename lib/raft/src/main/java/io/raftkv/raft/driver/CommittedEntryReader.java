@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the group's event loop.
  */
 final class CommittedEntryReader {
-    /** A batch is at most this large, or one entry. */
+    /** A batch is at most this large, or one entry, or half of a record. */
     private static final int BATCH_BYTES = 1 << 20;
 
     private final Replica replica;
@@ -81,7 +81,7 @@ final class CommittedEntryReader {
         long last = core.commitIndex();
         replica.inBackground(
                 reader,
-                () -> log.read(replica.groupId(), index, last, BATCH_BYTES),
+                () -> log.readAhead(replica.groupId(), index, last, BATCH_BYTES),
                 entries -> arrived(index, entries),
                 failure -> {
                     if (index == wanted) {

@@ -21,7 +21,7 @@ record Extent(
         long lastIndex,
         long bytes,
         boolean growing) {
-    /** Extents are merged up to this size. It is also the smallest amount that is read from disk at a time. */
+    /** Extents are merged up to this size, and always within one record. An extent is read from disk as a whole. */
     private static final long MERGED_BYTES = 128 << 10;
 
     /** Returns this extent merged with the one that follows it, or null if they cannot be merged. */
@@ -32,7 +32,7 @@ record Extent(
                 && term == next.term
                 && lastIndex + 1 == next.firstIndex
                 && next.from >= from
-                && next.to - from <= MERGED_BYTES;
+                && (next.to == to || next.to - from <= MERGED_BYTES);
         return fits
                 ? new Extent(segment, from, next.to, term, firstIndex, next.lastIndex, bytes + next.bytes, true)
                 : null;

@@ -485,6 +485,20 @@ public final class SharedLog implements Closeable {
         return group == null ? List.of() : LogReader.read(group, from, to, maxBytes);
     }
 
+    /**
+     * Like {@link #read}, for a caller that will ask for the following entries too. Each call reads a whole record. So if the first record is
+     * large, this returns up to half of it, also beyond {@code usualBytes}.
+     */
+    public List<Entry> readAhead(long groupId, long from, long to, long usualBytes) throws IOException {
+        GroupIndex group = groups.get(groupId);
+        List<Extent> first = group == null ? List.of() : group.locate(from, from, usualBytes);
+        return read(
+                groupId,
+                from,
+                to,
+                Math.max(usualBytes, first.isEmpty() ? 0 : first.get(0).bytes() / 2));
+    }
+
     /** Returns whether the free disk space is below {@link RaftOptions#reserveBytes}, as of the last measurement. */
     public boolean isDiskNearlyFull() {
         return space.isLow();

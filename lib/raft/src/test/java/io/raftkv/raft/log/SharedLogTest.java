@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class SharedLogTest {
@@ -435,6 +436,38 @@ class SharedLogTest {
             assertThat(log.stats().segments()).isLessThan(40);
             assertThat(log.failure()).isNull();
         }
+    }
+
+    /** Clients with large values get an entry each, and those of one loop iteration share a record. */
+    @Test
+    void aLargeRecordIsNotReadOnceForEachOfItsEntries() throws IOException {
+        long[] readBytes = {0};
+        BiFunction<String, Object, Object> counts = (method, result) -> {
+            readBytes[0] += method.equals("read") ? (int) result : 0;
+            return result;
+        };
+        Disk counting = proxy(
+                Disk.class,
+                disk,
+                (method, result) -> result instanceof Disk.DiskFile file
+                        ? proxy(Disk.DiskFile.class, file, counts, () -> {})
+                        : result,
+                () -> {});
+        LogFixture large = new LogFixture(counting, options(4096)).open();
+        List<Entry> written = LongStream.rangeClosed(1, 40)
+                .mapToObj(index -> entry(index, 1, "x".repeat(20_000)))
+                .toList();
+        large.write(written.stream().map(entry -> append(1, List.of(entry))).toArray(GroupWrite[]::new));
+        disk.crash(SimDisk.Survival.NOTHING);
+        large.open();
+
+        readBytes[0] = 0;
+        List<Entry> read = new ArrayList<>();
+        while (read.size() < written.size()) {
+            read.addAll(large.log.readAhead(1, read.size() + 1, written.size(), 50_000));
+        }
+        assertThat(read).isEqualTo(written);
+        assertThat(readBytes[0]).isLessThan(3L * 40 * 20_000);
     }
 
     /** A disk that runs {@code beforeForce} before each sync of a file. */
