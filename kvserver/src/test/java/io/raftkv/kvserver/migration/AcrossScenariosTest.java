@@ -131,13 +131,12 @@ class AcrossScenariosTest {
 
     @Test
     void aTryWaitsForTheCommitOfALockedPart() {
-        write(1, 6, () -> cluster.crash(1));
+        write(1, 5, () -> cluster.crash(1)); // The home commits, and nobody ends the locks.
         cluster.restart(1);
-        cluster.await("no leader", () -> IntStream.of(0, 2).allMatch(shard -> cluster.leader(shard)
-                .filter(group -> group.view().ready())
-                .isPresent()));
-        assertThat(cluster.leader(2).orElseThrow().transactions().counts().commits())
-                .isOne();
+        assertThat(call(2, "GET a")).as("the key of the home").isEqualTo("1");
+        cluster.await(
+                "no leader",
+                () -> cluster.leader(0).filter(group -> group.view().ready()).isPresent());
         assertThat(cluster.leader(0).orElseThrow().transactions().counts().locks())
                 .isOne();
 

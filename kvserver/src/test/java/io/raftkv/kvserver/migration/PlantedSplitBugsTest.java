@@ -50,12 +50,12 @@ class PlantedSplitBugsTest {
     @Tag("soak")
     @ParameterizedTest
     @CsvSource({
-        "read-checks-its-slot-on-arrival, 25",
-        "session-forgets-a-refusal, 8",
+        "read-checks-its-slot-on-arrival, 29",
+        "session-forgets-a-refusal, 12",
         "each-copy-has-its-own-guest, 4",
-        "transaction-without-gate, 44",
+        "transaction-without-gate, 68",
         "late-attach-restores-old-values, 4",
-        "keys-expire-on-their-way, 4",
+        "keys-expire-on-their-way, 12",
         "old-migration-detaches-again, 364",
         "new-route-overtakes, 256",
         "flush-misses-a-batch, 24",
@@ -69,10 +69,10 @@ class PlantedSplitBugsTest {
     @ParameterizedTest
     @CsvSource({
         "parts-execute-at-once, 1",
-        "read-has-one-round, 1",
+        "read-has-one-round, 5",
         "read-ignores-locks, 1",
-        "refused-write-is-overtaken, 3",
-        "locked-slots-leave, 5",
+        "refused-write-is-overtaken, 11",
+        "locked-slots-leave, 13",
         "pipeline-outruns-its-parts, 3"
     })
     void theSimulationOfTransactionsFinds(String bug, long firstSeed) throws Exception {

@@ -64,14 +64,14 @@ class TryScenariosTest {
         }
     }
 
-    /** A script that had to win in the try and again in the log would write in a quarter of its calls. */
+    /** A script that had to win in the try and again in the log would write too seldom. */
     @Test
     void aScriptWritesAsOftenAsItsChanceSays() {
         SimulatedConnection connection = connect(Way.CLUSTER_PORT);
         for (int i = 0; i < 300; i++) {
             call(connection, "EVAL return(math.random(2)==1)and(redis.call('INCR',KEYS[1])) 1 wins");
         }
-        assertThat(Integer.parseInt(call(connection, "GET wins")))
+        assertThat(Integer.parseInt(call(connection, "INCRBY wins 0")))
                 .as("the wins of 300 calls")
                 .isBetween(120, 180);
     }
