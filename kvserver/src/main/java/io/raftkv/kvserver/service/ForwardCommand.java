@@ -3,6 +3,7 @@ package io.raftkv.kvserver.service;
 import io.raftkv.kvserver.cluster.PeerConnector;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.kvserver.plain.AcrossWork;
@@ -51,15 +52,11 @@ final class ForwardCommand implements CommandHandler {
 
     @Override
     public void command(RespConnection connection, byte[][] args, Reply reply) {
-        String shard = new String(args[1], StandardCharsets.ISO_8859_1);
-        if (!shard.matches("\\d{1,5}") || Integer.parseInt(shard) >= table.shards()) {
-            reply.error("TRYAGAIN this server does not know shard " + shard);
-            return;
-        }
         try {
+            int shard = shardIn(args[1]);
             ShardWork work = AcrossWork.parse(args, limits);
             if (work instanceof ShardWork.Wait wait) {
-                replyLater(Integer.parseInt(shard), wait, reply);
+                replyLater(shard, wait, reply);
             } else if (work instanceof ShardWork.End end) {
                 ClientState.of(connection)
                         .waiting
@@ -67,7 +64,7 @@ final class ForwardCommand implements CommandHandler {
                         .end(end.hasClientGone());
                 reply.ok();
             } else if (work instanceof ShardWork.Track track) {
-                track(connection, Integer.parseInt(shard), track.options());
+                track(connection, shard, track.options());
                 reply.ok();
             } else {
                 PlainCache cache = ClientState.of(connection).forwardedCache;
@@ -78,11 +75,20 @@ final class ForwardCommand implements CommandHandler {
                 if (work instanceof ShardWork.Once once) {
                     result = ClientState.of(connection).replyTo(once.command().command(), result);
                 }
-                leader.execute(Integer.parseInt(shard), work, cache, result);
+                leader.execute(shard, work, cache, result);
             }
         } catch (CommandException e) {
             reply.send(e.reply());
         }
+    }
+
+    private int shardIn(byte[] arg) throws CommandException {
+        long shard = Decimal.isInteger(arg) ? Decimal.parse(arg) : -1;
+        if (shard < 0 || shard >= table.shards()) {
+            throw new CommandException(
+                    "TRYAGAIN this server does not know shard " + new String(arg, StandardCharsets.ISO_8859_1));
+        }
+        return (int) shard;
     }
 
     /**
