@@ -364,7 +364,7 @@ final class LogWriter {
         if (!isDirty()) {
             begin(RecordFormat.MARK, 0, 0);
             end();
-            out.flush();
+            out.flushUnsynced();
         }
     }
 

@@ -13,6 +13,9 @@ import java.util.zip.CRC32C;
  * <p>Threads: that of {@link LogWriter}.
  */
 final class RecordWriter {
+    /** Zeros are written in advance if they suffice for so many syncs. */
+    private static final int SYNCS_PER_ALLOCATION = 4;
+
     private final ByteBuffer staging;
     private final ByteBuffer late = ByteBuffer.allocateDirect(Integer.BYTES);
     private final ByteBuffer seed = RecordFormat.newSeed();
@@ -28,6 +31,9 @@ final class RecordWriter {
     private int summedTo;
 
     private long bytesWritten;
+
+    /** {@link #bytesWritten} after the last {@link #flush}. */
+    private long bytesFlushed;
 
     RecordWriter(RaftOptions options, Segment segment, long offset) {
         this.options = options;
@@ -118,12 +124,27 @@ final class RecordWriter {
 
     /** Writes the buffer to the file. */
     void flush() throws IOException {
+        write(isSmall());
+        bytesFlushed = bytesWritten;
+    }
+
+    /** Like {@link #flush}, for a record that no sync follows. */
+    void flushUnsynced() throws IOException {
+        write(false);
+    }
+
+    /** Zeros would serve few syncs of a larger size, and double what the disk writes. */
+    private boolean isSmall() {
+        return bytesWritten + staging.position() - bytesFlushed < options.preallocateBytes / SYNCS_PER_ALLOCATION;
+    }
+
+    private void write(boolean mayAllocate) throws IOException {
         if (staging.position() == 0) {
             return;
         }
         int bytes = staging.position();
         long end = stagingOffset + bytes;
-        if (options.preallocateBytes > 0 && end > segment.allocatedEnd() && end < options.segmentBytes) {
+        if (mayAllocate && end > segment.allocatedEnd() && end < options.segmentBytes) {
             segment.allocate(end, Math.min(end + options.preallocateBytes, options.segmentBytes));
         }
         segment.write(staging.flip(), stagingOffset);
@@ -135,7 +156,7 @@ final class RecordWriter {
     private void ensure(int bytes) throws IOException {
         if (staging.remaining() < bytes) {
             sumUp();
-            flush();
+            write(isSmall());
             summedTo = 0;
         }
     }

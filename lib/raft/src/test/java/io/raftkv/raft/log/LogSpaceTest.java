@@ -37,6 +37,21 @@ class LogSpaceTest {
     }
 
     @Test
+    void writesZerosOnlyAheadOfSmallRecords() throws IOException {
+        int zeros = 16 << 10;
+        RaftOptions options = SmallLog.options(1 << 20).with(o -> o.preallocateBytes = zeros);
+        LogFixture fixture = new LogFixture(disk, options).open();
+        // Its last part in the buffer is small.
+        int large = 5 * options.stagingBytes + 100;
+        assertThat(large).isGreaterThan(zeros);
+        fixture.write(LogFixture.append(1, List.of(LogFixture.entry(1, 1, "x".repeat(large)))));
+        long used = disk.usedBytes();
+        assertThat(used).isLessThan(large + zeros / 2);
+        fixture.write(LogFixture.append(1, LogFixture.entries(2, 2, 1)));
+        assertThat(disk.usedBytes()).isGreaterThan(used + zeros);
+    }
+
+    @Test
     void detectsFreedSpaceWithoutWrites() throws IOException {
         SharedLog log = open();
         disk.setCapacityBytes(disk.usedBytes() + RESERVE / 2);
