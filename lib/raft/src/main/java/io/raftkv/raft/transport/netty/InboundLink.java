@@ -11,6 +11,7 @@ import io.raftkv.raft.transport.Lane;
 import io.raftkv.raft.transport.netty.Handshake.Reply;
 import java.nio.ByteBuffer;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,6 +23,9 @@ final class InboundLink extends ByteToMessageDecoder {
     private long peer;
     private Lane lane = Lane.CONTROL;
 
+    /** The frame that is being received, or null. Each piece of it is copied once. */
+    private @Nullable ByteBuffer frame;
+
     InboundLink(NettyTransport transport) {
         this.transport = transport;
         setCumulator(MERGE_CUMULATOR);
@@ -32,25 +36,35 @@ final class InboundLink extends ByteToMessageDecoder {
         if (peer == 0 && !readHandshake(context, in)) {
             return;
         }
-        while (in.readableBytes() >= Integer.BYTES) {
-            int length = in.getInt(in.readerIndex());
-            if (length < 0 || length > FrameCodec.MAX_BYTES) {
-                LOG.error(
-                        "{} sent a frame of {} bytes, the limit is {}; closing its link",
-                        transport.nameOf(peer),
-                        length,
-                        FrameCodec.MAX_BYTES);
-                in.skipBytes(in.readableBytes());
-                context.close();
+        for (ByteBuffer next = frame(context, in); next != null; next = frame(context, in)) {
+            int count = Math.min(next.remaining(), in.readableBytes());
+            in.readBytes(next.array(), next.arrayOffset() + next.position(), count);
+            if (next.position(next.position() + count).hasRemaining()) {
                 return;
             }
-            if (in.readableBytes() < Integer.BYTES + length) {
-                return;
-            }
-            byte[] frame = new byte[length];
-            in.skipBytes(Integer.BYTES).readBytes(frame);
-            transport.received(peer, ByteBuffer.wrap(frame));
+            frame = null;
+            transport.received(peer, next.flip());
         }
+    }
+
+    /** Returns the frame to which the next bytes belong, or null if its length is missing or wrong. */
+    private @Nullable ByteBuffer frame(ChannelHandlerContext context, ByteBuf in) {
+        if (frame != null || in.readableBytes() < Integer.BYTES) {
+            return frame;
+        }
+        int length = in.readInt();
+        if (length < 0 || length > FrameCodec.MAX_BYTES) {
+            LOG.error(
+                    "{} sent a frame of {} bytes, the limit is {}; closing its link",
+                    transport.nameOf(peer),
+                    length,
+                    FrameCodec.MAX_BYTES);
+            in.skipBytes(in.readableBytes());
+            context.close();
+            return null;
+        }
+        frame = ByteBuffer.allocate(length);
+        return frame;
     }
 
     private boolean readHandshake(ChannelHandlerContext context, ByteBuf in) {

@@ -119,10 +119,12 @@ class NettyTransportTest {
                 a.send(2, "hello");
                 return b.events.contains("1:hello");
             });
+            String inPieces = "0123456789".repeat(100_000);
+            a.send(2, inPieces);
             a.send(2, "x");
             a.send(2, "y");
             await().until(() -> b.events.contains("1:y"));
-            assertThat(String.join(" ", b.events)).endsWith("1:x 1:y");
+            assertThat(String.join(" ", b.events)).endsWith("1:" + inPieces + " 1:x 1:y");
             await().until(() -> a.transport.queuedBytes(2) == 0);
             b.close();
             await().until(() -> a.events.contains("2 down"));
