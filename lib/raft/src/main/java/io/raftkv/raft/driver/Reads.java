@@ -35,6 +35,8 @@ final class Reads {
     /** Reads that can be served when the entry at {@code index} is applied. */
     private record Confirmed(long index, long sinceNanos, Queue<Read> reads) {}
 
+    private static final ReadMode[] MODES = ReadMode.values();
+
     private final Replica replica;
     private final MachineRunner runner;
 
@@ -56,7 +58,7 @@ final class Reads {
 
     /** Requests confirmation of all added reads. Reads that a completion adds belong to the next iteration. */
     void confirm(Consumer<Input> step) {
-        for (ReadMode mode : ReadMode.values()) {
+        for (ReadMode mode : MODES) {
             Batch reads = added.remove(mode);
             if (reads != null) {
                 long token = nextToken++;

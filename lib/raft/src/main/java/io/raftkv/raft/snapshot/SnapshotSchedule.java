@@ -7,6 +7,7 @@ import io.raftkv.raft.replica.Replica;
 import java.util.SortedSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when the next snapshot of a replica is due: when the log has grown, or when a restart would take long to apply it.
@@ -54,6 +55,9 @@ final class SnapshotSchedule {
     /** The time for which the state machine has applied entries since the last snapshot was complete. */
     private final AtomicLong nanosSince = new AtomicLong();
 
+    private @Nullable SortedSet<ReplicaId> lastVoters;
+    private int lastTurn;
+
     SnapshotSchedule(Replica replica, SnapshotResources node, boolean isStateDurable) {
         this.core = replica.core();
         this.groupId = replica.groupId();
@@ -91,7 +95,7 @@ final class SnapshotSchedule {
 
     boolean isDue(long lastApplied) {
         SortedSet<ReplicaId> voters = core.configuration().voters();
-        int turn = TURNS * voters.headSet(core.self()).size() / voters.size();
+        int turn = turnAmong(voters);
         if (isStateDurable) {
             // Such a state is cheap to sync, and a new replica receives a new state sooner than it applies a long log.
             return hasGrown(node.thresholdBytes(), voters.size(), turn, lastApplied);
@@ -110,6 +114,16 @@ final class SnapshotSchedule {
                 && (limits >= 2 || limits >= 1 && (voters.size() == 1 || showsPart(cycleBytes, lastApplied)));
         bytesOfPart = isSlow && voters.size() > 1 ? bytesSince % partBytes(cycleBytes) : 0;
         return isSlow;
+    }
+
+    /** Runs in each iteration of the loop, so the result is kept. */
+    @SuppressWarnings("ReferenceEquality") // An equal set only costs a computation.
+    private int turnAmong(SortedSet<ReplicaId> voters) {
+        if (voters != lastVoters) {
+            lastVoters = voters;
+            lastTurn = TURNS * voters.headSet(core.self()).size() / voters.size();
+        }
+        return lastTurn;
     }
 
     private double limitNanos(long newestBytes, int turn) {
