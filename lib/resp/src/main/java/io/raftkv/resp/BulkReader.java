@@ -15,8 +15,8 @@ final class BulkReader {
 
     private static final int FIRST_PIECE_BYTES = 64 * 1024;
 
-    /** After so many bytes, the array gets its whole length. Otherwise the last copy would need the memory of the bulk twice. */
-    private static final int LAST_PIECE_BYTES = 4 * 1024 * 1024;
+    /** The length of the array after the first piece. After this one, it gets its whole length. So little is copied. */
+    private static final int SECOND_PIECE_BYTES = 4 * 1024 * 1024;
 
     private byte[] bytes = EMPTY;
     private int length;
@@ -38,7 +38,8 @@ final class BulkReader {
     byte @Nullable [] read(ByteBuf in) {
         while (filled < length && in.isReadable()) {
             if (filled == bytes.length) {
-                bytes = Arrays.copyOf(bytes, filled < LAST_PIECE_BYTES ? Math.min(length, filled * 2) : length);
+                bytes = Arrays.copyOf(
+                        bytes, filled < SECOND_PIECE_BYTES ? Math.min(length, SECOND_PIECE_BYTES) : length);
             }
             int count = Math.min(in.readableBytes(), bytes.length - filled);
             in.readBytes(bytes, filled, count);
