@@ -121,7 +121,12 @@ final class RespEncoder {
     }
 
     void ok() {
-        out().writeBytes(OK);
+        if (OK.length <= gathered.length - gatheredBytes) {
+            System.arraycopy(OK, 0, gathered, gatheredBytes, OK.length);
+            gatheredBytes += OK.length;
+        } else {
+            out().writeBytes(OK);
+        }
     }
 
     void nil() {
@@ -169,11 +174,14 @@ final class RespEncoder {
     }
 
     /** Writes any value. For a RESP2 peer, types of RESP3 are replaced, see {@link RespValue}. */
+    @SuppressWarnings("ReferenceEquality") // Another OK has the same bytes.
     void value(RespValue value) {
         if (value instanceof RespValue.Bulk v) {
             bulk(v.bytes());
         } else if (value instanceof RespValue.Int v) {
             integer(v.value());
+        } else if (value == RespValue.ok()) {
+            ok();
         } else if (value instanceof RespValue.Simple v) {
             simple(v.text());
         } else if (value instanceof RespValue.Error v) {

@@ -16,12 +16,19 @@ public final class AnswerCodec implements ResultCodec {
 
     private static final Bytes OK = Bytes.wrap(RespValue.ok().toBytes());
 
+    /** The answer to a single write of the plain port, and its bytes. */
+    private static final RespValue ONE_OK = RespValue.array(RespValue.ok());
+
+    private static final Bytes ONE_OK_BYTES = Bytes.wrap(ONE_OK.toBytes());
+
     private AnswerCodec() {}
 
     @Override
     public Bytes encode(Object answer) {
         if (answer instanceof OldReply old) {
             return old.encoded();
+        } else if (ONE_OK.equals(answer)) {
+            return ONE_OK_BYTES;
         }
         return answer == RespValue.ok() ? OK : Bytes.wrap(((RespValue) answer).toBytes());
     }

@@ -24,8 +24,11 @@ final class KeyPreview {
     /** The last key. The next one often has the same length. */
     private byte[] key = {};
 
-    /** Announces one key of each write. */
+    /** Announces one key of each write. A single key gains nothing by that. */
     void ofWrites(List<Bytes> writes, Engine engine) {
+        if (writes.size() < 2) {
+            return;
+        }
         count = 0;
         try {
             for (Bytes write : writes) {
