@@ -32,14 +32,15 @@ final class CountedCluster implements AutoCloseable {
     private final int leader;
     private final ResourceLeakDetector.Level leakDetection = ResourceLeakDetector.getLevel();
 
-    CountedCluster(Path folder) throws Exception {
+    /** @param loops the event loops of each server */
+    CountedCluster(Path folder, int loops) throws Exception {
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED); // As in bin/raftkv.
         cluster = FixedShards.cluster(folder, SERVERS, 1);
         for (int i = 0; i < SERVERS; i++) {
             cluster.start(
                     i,
                     cluster.config(i, StorageEngine.MEMORY).toBuilder()
-                            .set("ioThreads", 1)
+                            .set("ioThreads", loops)
                             .set("heartbeatMs", 500)
                             .set("electionMinMs", 3_000)
                             .set("electionMaxMs", 6_000)

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,7 +19,8 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Guards the speed by counts, because times are too noisy: allocated bytes, searches of the tree, and hand-overs between threads, for each warm
  * operation and for all three servers together. Background work only adds to a count, so the lowest of several rounds is taken.
  *
- * <p>If a change lowers a count, lower its limit too. The bytes are those without escape analysis, so a server with the optimizing compiler
+ * <p>If a change lowers a count, lower its limit too. A single command pays for whole iterations of Raft, and their number varies.
+ * The bytes are those without escape analysis, so a server with the optimizing compiler
  * allocates less.
  */
 @Tag("full")
@@ -44,47 +45,79 @@ class OperationCountsTest {
             return redis.status_reply('OK')
             """;
 
-    private static CountedCluster cluster;
+    @TempDir
+    static Path folder;
 
-    @BeforeAll
-    static void start(@TempDir Path folder) throws Exception {
-        cluster = new CountedCluster(folder);
-    }
+    private static CountedCluster cluster;
+    private static int loopsOfCluster;
 
     @AfterAll
     static void stop() {
-        cluster.close();
+        if (cluster != null) {
+            cluster.close();
+            cluster = null;
+        }
     }
 
-    @ParameterizedTest(name = "{0} at the {1} port")
-    @CsvSource(delimiter = '|', textBlock = """
-            # pipelined: bytes | searches | hand-overs of one request in flight
-            GET  | cluster |   850 | 0.15 | 0.5
-            GET  | plain   |   850 | 0.25 | 0.5
-            SET  | cluster |  3850 | 0.4  | 3.5
-            SET  | plain   |  3150 | 0.4  | 3.5
-            EVAL | cluster | 45500 | 1.5  | 3.5
-            EVAL | plain   | 47000 | 1.5  | 3.5
-            """)
-    void noCountRises(String command, String port, int bytes, double searches, double handovers) throws Exception {
-        try (Socket socket = cluster.connect(port.equals("plain"))) {
-            exchange(socket, "SET", PIPELINE);
-            Counts pipelined = least(socket, command, PIPELINE, new Counts(bytes, searches, 0.5));
-            Counts single = least(socket, command, 1, new Counts(Double.MAX_VALUE, searches, handovers));
-            System.out.printf(
-                    Locale.ROOT,
-                    "%s at the %s port: %.0f bytes, %.2f searches, %.2f hand-overs%n",
-                    command,
-                    port,
-                    pipelined.bytes,
-                    pipelined.searches,
-                    single.handovers);
+    /** The counts cover all threads, so one cluster runs at a time. */
+    private static void start(int loops) throws Exception {
+        if (cluster == null || loops != loopsOfCluster) {
+            stop();
+            cluster = new CountedCluster(Files.createTempDirectory(folder, "cluster"), loops);
+            loopsOfCluster = loops;
+        }
+    }
 
-            assertThat(pipelined.bytes).as("allocated bytes").isLessThanOrEqualTo(bytes);
-            assertThat(pipelined.searches).as("searches in a pipeline").isLessThanOrEqualTo(searches);
-            assertThat(single.searches).as("searches of a single command").isLessThanOrEqualTo(searches);
-            assertThat(single.handovers).as("hand-overs of a single command").isLessThanOrEqualTo(handovers);
-            assertThat(pipelined.handovers).as("hand-overs in a pipeline").isLessThan(0.5);
+    @ParameterizedTest(name = "{0} at the {1} port, {2} loops")
+    @CsvSource(delimiter = '|', textBlock = """
+            # loops | searches | bytes in a pipeline | a single command: bytes | hand-overs
+            GET  | cluster | 1 | 0.15 |   850 | 16000 | 0.5
+            GET  | plain   | 1 | 0.25 |   800 | 15500 | 0.5
+            SET  | cluster | 1 | 0.4  |  3850 | 36000 | 3.5
+            SET  | plain   | 1 | 0.4  |  3100 | 39000 | 3.5
+            EVAL | cluster | 1 | 1.5  | 45500 | 80000 | 3.5
+            EVAL | plain   | 1 | 1.5  | 43500 | 82000 | 3.5
+            GET  | cluster | 2 | 0.15 |  1100 | 19000 | 0.5
+            GET  | plain   | 2 | 0.25 |   850 | 18000 | 0.5
+            SET  | cluster | 2 | 0.4  |  4150 | 40000 | 3.5
+            SET  | plain   | 2 | 0.4  |  3250 | 43000 | 3.5
+            """)
+    void noCountRises(
+            String command, String port, int loops, double searches, int bytes, int singleBytes, double handovers)
+            throws Exception {
+        start(loops);
+        // Connections get the loops in turn, so one of them has another loop than the shard.
+        for (int connection = 0; connection < loops; connection++) {
+            try (Socket socket = cluster.connect(port.equals("plain"))) {
+                exchange(socket, "SET", VALUE, PIPELINE);
+                check(socket, command, PIPELINE, new Counts(bytes, searches, 0.5));
+                check(socket, command, 1, new Counts(singleBytes, searches, handovers));
+            }
+        }
+    }
+
+    /**
+     * The arrays that hold a value. For a write: the argument, the encoded write, that with its allowance, the entry, four frames, and the
+     * argument on each replica. Pages may need new memory too.
+     */
+    @ParameterizedTest(name = "{0} of {1} bytes")
+    @CsvSource({"GET, 1000000, 1.1", "SET, 1000000, 15"})
+    void largeValuesAreSeldomCopied(String command, int bytes, double copies) throws Exception {
+        start(cluster == null ? 1 : loopsOfCluster);
+        String value = "v".repeat(bytes);
+        try (Socket socket = cluster.connect(true)) {
+            exchange(socket, "SET", value, 1);
+            double least = Double.MAX_VALUE;
+            for (int round = 0; round < MOST_ROUNDS && least > copies; round++) {
+                long before = CountedCluster.allocatedBytes();
+                exchange(socket, command, value, 1);
+                if (command.equals("SET")) {
+                    cluster.settle();
+                }
+                least = lower(least, CountedCluster.allocatedBytes() - before, bytes);
+            }
+            System.out.printf(Locale.ROOT, "%s of %d bytes: %.1f copies%n", command, bytes, least);
+            assertThat(least).isLessThanOrEqualTo(copies);
         }
     }
 
@@ -93,6 +126,19 @@ class OperationCountsTest {
         boolean exceed(Counts limits) {
             return bytes > limits.bytes || searches > limits.searches || handovers > limits.handovers;
         }
+
+        @Override
+        public String toString() {
+            return String.format(Locale.ROOT, "%.0f bytes, %.2f searches, %.2f hand-overs", bytes, searches, handovers);
+        }
+    }
+
+    private static void check(Socket socket, String command, int inFlight, Counts limits) throws Exception {
+        Counts least = least(socket, command, inFlight, limits);
+        System.out.println(command + ", " + inFlight + " in flight: " + least);
+        assertThat(least.exceed(limits))
+                .withFailMessage("%d in flight: %s; allowed are %s", inFlight, least, limits)
+                .isFalse();
     }
 
     private static Counts least(Socket socket, String command, int inFlight, Counts limits) throws Exception {
@@ -104,7 +150,7 @@ class OperationCountsTest {
             long searches = cluster.searches();
             long bytes = CountedCluster.allocatedBytes();
             for (int sent = 0; sent < operations; sent += inFlight) {
-                exchange(socket, command, inFlight);
+                exchange(socket, command, VALUE, inFlight);
             }
             cluster.settle();
             least = new Counts(
@@ -121,21 +167,22 @@ class OperationCountsTest {
     }
 
     /** Sends a command for some keys in one piece, and checks the replies. */
-    private static void exchange(Socket socket, String command, int count) throws IOException {
+    private static void exchange(Socket socket, String command, String value, int count) throws IOException {
         StringBuilder requests = new StringBuilder();
         for (int i = 0; i < count; i++) {
             String key = "key:%08d".formatted(i);
             List<String> args =
                     switch (command) {
                         case "GET" -> List.of(command, key);
-                        case "SET" -> List.of(command, key, VALUE);
-                        default -> List.of(command, ADD_JOB, "1", "{queue}", VALUE, "{\"attempts\":3}");
+                        case "SET" -> List.of(command, key, value);
+                        default -> List.of(command, ADD_JOB, "1", "{queue}", value, "{\"attempts\":3}");
                     };
             requests.append("*%d\r\n".formatted(args.size()));
             args.forEach(arg -> requests.append("$%d\r\n%s\r\n".formatted(arg.length(), arg)));
         }
         socket.getOutputStream().write(requests.toString().getBytes(StandardCharsets.US_ASCII));
-        String expected = (command.equals("GET") ? "$100\r\n" + VALUE + "\r\n" : "+OK\r\n").repeat(count);
+        String expected =
+                (command.equals("GET") ? "$" + value.length() + "\r\n" + value + "\r\n" : "+OK\r\n").repeat(count);
         assertThat(socket.getInputStream().readNBytes(expected.length()))
                 .asString(StandardCharsets.US_ASCII)
                 .isEqualTo(expected);
