@@ -6,11 +6,11 @@ import io.raftkv.resp.RespValue;
 import java.util.function.Consumer;
 
 /** Passes a result on, in place of the reply to a client. */
-final class ResultReply extends ForwardedReply {
+public final class ResultReply extends ForwardedReply {
     private final Consumer<RespValue> result;
 
     /** @param reply counts the memory */
-    ResultReply(Reply reply, Consumer<RespValue> result) {
+    public ResultReply(Reply reply, Consumer<RespValue> result) {
         super(reply);
         this.result = result;
     }

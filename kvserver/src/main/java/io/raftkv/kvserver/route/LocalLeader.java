@@ -183,6 +183,26 @@ public final class LocalLeader implements LeaderLink.Leader {
         return slot;
     }
 
+    /**
+     * Returns a single read of a whole database, in the order of its connection. The caller must submit it.
+     *
+     * @return null if this server does not lead the shard
+     */
+    @Nullable
+    Delivery singleRead(Queued queued, Key[] keys, int level, Reply reply) {
+        int shard = table.shardOfDatabase(queued.database());
+        ShardGroup group = table.group(shard);
+        if (group == null || !group.leads()) {
+            return null;
+        }
+        Args args = Args.ofRead(queued.args(), level, reply.connection().maxReplyBytes());
+        if (keys.length > 0) {
+            args.withKey(queued.command().firstKey(queued.args()), keys[0]);
+        }
+        ShardRead read = new DataRead(queued.command(), args, statistics);
+        return shards.inOrder(ShardTask.readDatabase(shard, queued.database(), keys, read), reply);
+    }
+
     @Override
     public boolean readsAtFollowers() {
         return shards.routing.readsAtFollowers();

@@ -4,6 +4,7 @@ import io.raftkv.kvserver.across.ClusterKeys;
 import io.raftkv.kvserver.across.ClusterKeys.Sender;
 import io.raftkv.kvserver.across.SharedDatabase;
 import io.raftkv.kvserver.apply.AcrossEntries;
+import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.apply.ScriptDigests;
 import io.raftkv.kvserver.command.Command;
@@ -46,6 +47,13 @@ final class PlainBatch {
     private final List<Queued> commands = new ArrayList<>();
     private final List<Reply> replies = new ArrayList<>();
     private long bytes;
+
+    /** What the replies to writes count in their connection. */
+    private long expectedBytes;
+
+    /** The replies to the requests that have ended. Those of a shared database are all expected, and do not count. */
+    private long repliedBytes;
+
     /** The number of the last command among all of its client. */
     private long last;
 
@@ -101,6 +109,12 @@ final class PlainBatch {
         replies.add(reply);
         last = number;
         bytes += more;
+        // A request to a whole database ends when its replies are large, however many commands it has.
+        if ((expectedBytes < CommandEncoder.PIPELINE_REPLY_BYTES || shared.contains(command.database()))
+                && command.command().returnsValue(command.args())) {
+            reply.expect(LocalShards.UNKNOWN_REPLY_BYTES);
+            expectedBytes += LocalShards.UNKNOWN_REPLY_BYTES;
+        }
     }
 
     void abandon() {
@@ -225,6 +239,9 @@ final class PlainBatch {
                 replies.get(ended++).send(result);
             }
         }
+        if (ended < commands.size() && !shared.contains(commands.get(ended).database())) {
+            repliedBytes += result.heapBytes();
+        }
         proceed();
     }
 
@@ -232,7 +249,17 @@ final class PlainBatch {
         if (ended == commands.size()) {
             done.run();
         } else {
-            replies.get(ended).connection().eventLoop().execute(this::next);
+            replies.get(ended).connection().eventLoop().execute(this::nextWithRoom);
+        }
+    }
+
+    /** After large replies, further writes wait until the client has read enough. Reads reserve their memory themselves. */
+    private void nextWithRoom() {
+        Consumer<RespValue> refuse = error -> ended(1, error);
+        if (repliedBytes < CommandEncoder.PIPELINE_REPLY_BYTES
+                || !commands.get(ended).command().isWrite()
+                || replies.get(ended).reserve(CommandEncoder.PIPELINE_REPLY_BYTES, this::next, refuse)) {
+            next();
         }
     }
 

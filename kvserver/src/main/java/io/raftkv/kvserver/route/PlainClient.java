@@ -5,15 +5,19 @@ import io.raftkv.kvserver.across.ClusterKeys.Sender;
 import io.raftkv.kvserver.across.ScriptSearch;
 import io.raftkv.kvserver.across.SharedDatabase;
 import io.raftkv.kvserver.apply.ScriptDigests;
+import io.raftkv.kvserver.apply.Sharing;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.plain.DatabaseShards;
 import io.raftkv.kvserver.plain.FollowingWait;
+import io.raftkv.kvserver.plain.ResultReply;
 import io.raftkv.kvserver.plain.WaitingCommand;
 import io.raftkv.kvserver.pubsub.PlainCache;
+import io.raftkv.kvserver.shard.delivery.Delivery;
 import io.raftkv.kvserver.shard.delivery.PipelineOrder;
+import io.raftkv.protocol.ErrorCode;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
 import java.util.List;
@@ -101,6 +105,33 @@ public final class PlainClient {
         }
     }
 
+    /** Returns whether a command only reads a whole database, and no other command of the client runs or follows. It needs no batch. */
+    boolean isSingleRead(Queued command, Reply reply) throws CommandException {
+        shards.checkKnown();
+        return !command.command().isWrite()
+                && order.isIdle()
+                && !reply.connection().hasFurtherInput()
+                && cacheFor(false) == null
+                && !shared.contains(command.database())
+                && !shared.isUndecided(command.database());
+    }
+
+    /** Returns what repeats a single read as a batch, if the shard of this server has not executed it. */
+    Delivery.Forwarding repetitionOf(Queued read, Reply reply) {
+        return new Delivery.Forwarding() {
+            @Override
+            public boolean takes(RespValue value) {
+                return ErrorCode.of(value).isSafeToRepeat() || Sharing.redirectedIn(value) != 0;
+            }
+
+            @Override
+            public void forward(RespValue refusal, Consumer<RespValue> result) {
+                Sender sender = new Sender(shards, null, new ResultReply(reply, result));
+                new PlainBatch(keys, shared, sender, read, received).start(() -> {});
+            }
+        };
+    }
+
     /** Executes a command on keys or databases after all earlier commands. */
     public void execute(Queued command, Reply reply) throws CommandException {
         prepare(command.database(), reply);
@@ -111,9 +142,10 @@ public final class PlainClient {
         }
         PlainBatch next = new PlainBatch(keys, shared, sender(isWrite, reply), command, received);
         collected = next;
+        boolean waitsForRest = reply.connection().hasFurtherInput() || shared.contains(command.database());
         order.barrier(next::abandon, done -> {
-            if (shared.contains(command.database())) {
-                // Lets the rest of a pipeline join its first command, because each request takes several rounds.
+            if (waitsForRest) {
+                // Lets the rest of a pipeline join its first command.
                 reply.connection().eventLoop().execute(() -> start(next, command.database(), done));
             } else {
                 start(next, command.database(), done);

@@ -15,6 +15,7 @@ import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.plain.DatabaseShards;
 import io.raftkv.kvserver.plain.ShardWork;
 import io.raftkv.kvserver.pubsub.TrackedClient;
+import io.raftkv.kvserver.shard.delivery.Delivery;
 import io.raftkv.protocol.AcrossSlots;
 import io.raftkv.protocol.Feature;
 import io.raftkv.resp.Reply;
@@ -91,15 +92,25 @@ public final class PlainRoute implements Route {
     public void execute(ClientState client, Queued queued, Reply reply) throws CommandException {
         Command command = queued.command();
         int database = shared.contains(queued.database()) ? 0 : queued.database();
-        client.statistics().used(database, command.anyKeys(queued.args(), shards.limits), queued.args());
+        Key[] keys = command.anyKeys(queued.args(), shards.limits);
+        client.statistics().used(database, keys, queued.args());
         Feature needed = Feature.FORWARDING.isIn(command.level()) ? command.feature() : Feature.FORWARDING;
         int level = shards.levels.check(command.spec().name(), needed);
-        LocalShards.expectValue(command, queued.args(), reply);
         long timeoutMs = command.timeoutMs(queued.args(), level);
-        if (timeoutMs == Command.Timeout.NO_WAIT) {
-            plainOf(client).execute(within(queued), reply);
+        PlainClient plain = plainOf(client);
+        if (timeoutMs != Command.Timeout.NO_WAIT) {
+            LocalShards.expectValue(command, queued.args(), reply);
+            plain.await(queued, timeoutMs, client.waits(command, queued.args(), shards.memory, reply));
+            return;
+        }
+        Delivery read = !client.isDismissed && plain.isSingleRead(queued, reply)
+                ? leader.singleRead(queued, keys, level, reply)
+                : null;
+        if (read == null) {
+            plain.execute(within(queued), reply);
         } else {
-            plainOf(client).await(queued, timeoutMs, client.waits(command, queued.args(), shards.memory, reply));
+            read.insteadOfRedirection(plain.repetitionOf(queued, reply));
+            read.submit();
         }
     }
 

@@ -2,6 +2,7 @@ package io.raftkv.kvserver.shard;
 
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.shard.request.Request;
+import io.raftkv.kvserver.shard.request.ShardTask;
 import io.raftkv.kvserver.shard.state.ShardIds;
 import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.raft.Completion;
@@ -81,19 +82,22 @@ final class ReadBatches {
             }
         }
 
-        /** Announces the keys of the requests from an index on, and returns the index of the first request that is left. */
+        /** Announces the keys of the requests from an index on that have its database. Returns the index of the first request that is left. */
         private int announce(int from) {
+            int database = requests.get(from).task.database();
             int count = 0;
             int next = from;
             for (; next < requests.size() && count < positions.length; next++) {
-                long[] keys = requests.get(next).task.positions();
-                for (int i = 0; i < keys.length && count < positions.length; i++) {
+                ShardTask task = requests.get(next).task;
+                long[] keys = task.positions();
+                for (int i = 0; i < keys.length && count < positions.length && task.database() == database; i++) {
                     positions[count++] = keys[i];
                 }
             }
             try {
-                // Only the tasks of cluster clients name their keys.
-                state.engine().read(0, state.engine().lastTimeMs()).lookAhead(positions, count);
+                if (count > 1) {
+                    state.engine().read(database, state.engine().lastTimeMs()).lookAhead(positions, count);
+                }
             } catch (RuntimeException e) {
                 log(e);
             }

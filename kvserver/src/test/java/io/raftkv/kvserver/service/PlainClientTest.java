@@ -75,7 +75,7 @@ class PlainClientTest {
             for (FakeServer server : List.of(leader, follower)) {
                 RespClient client = server.plainClient();
                 List<CompletableFuture<RespValue>> replies = new ArrayList<>();
-                for (int i = 0; i < 3; i++) { // The first command is sent alone.
+                for (int i = 0; i < 3; i++) {
                     replies.add(client.send("SET", "a", small));
                     replies.add(client.send("SET", "b", large));
                 }

@@ -28,11 +28,11 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
     public static final RespValue NO_OWNER =
             RespValue.error("TRYAGAIN the command was not executed, because no shard serves its slot now");
 
-    private final PipelineOrder order;
+    /** Null if the connection may belong to several clients. They must not wait for a blocking command. */
+    private final @Nullable PipelineOrder order;
+
     private final ShardFinder shards;
     private final Reply reply;
-    /** Whether the connection may belong to several clients. They must not wait for a blocking command. */
-    private final boolean isShared;
 
     /** Null on the loop of the connection before the request has a shard. */
     private @Nullable ShardService shard;
@@ -54,24 +54,28 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
     public interface Forwarding {
         /** @param redirection the error of this server */
         void forward(RespValue redirection, Consumer<RespValue> result);
+
+        /** Returns whether a reply of this server is forwarded. */
+        default boolean takes(RespValue reply) {
+            return isRedirection(reply);
+        }
     }
 
-    /** Creates a request that takes its place among the others of its connection. */
-    public Delivery(PipelineOrder order, ShardFinder shards, ShardTask task, Reply reply) {
-        this(order, shards, task, reply, false);
-    }
-
-    /** Creates a request whose caller keeps the order of the client's commands. The connection may belong to several clients. */
-    public Delivery(ShardFinder shards, ShardTask task, Reply reply) {
-        this(new PipelineOrder(), shards, task, reply, true);
-    }
-
-    private Delivery(PipelineOrder order, ShardFinder shards, ShardTask task, Reply reply, boolean isShared) {
+    /**
+     * Creates a request that takes its place among the others of its connection.
+     *
+     * @param order null if the caller keeps the order of the client's commands
+     */
+    public Delivery(@Nullable PipelineOrder order, ShardFinder shards, ShardTask task, Reply reply) {
         super(task);
         this.order = order;
         this.shards = shards;
         this.reply = reply;
-        this.isShared = isShared;
+    }
+
+    /** Creates a request whose caller keeps the order of the client's commands. The connection may belong to several clients. */
+    public Delivery(ShardFinder shards, ShardTask task, Reply reply) {
+        this(null, shards, task, reply);
     }
 
     /** Sets a task that gets the reply elsewhere if the shard replies MOVED or WRONGSHARD. The request keeps its place in the order meanwhile. */
@@ -81,7 +85,10 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
 
     /** Submits the request. If it may wait for its keys, its client executes no further command before the reply. */
     public void submit() {
-        if (mayWait() && !isShared) {
+        if (order == null) {
+            start();
+            return;
+        } else if (mayWait()) {
             holdClient();
             reply.connection().watchEnd();
         }
@@ -105,7 +112,7 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
     /** Hands the request to its shard. */
     @Override
     public void start() {
-        start(order.routes());
+        start(order == null ? shards.owners() : order.routes());
     }
 
     private void start(SlotOwners routes) {
@@ -173,7 +180,7 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
 
     @Override
     public void holdClient() {
-        if (!holdsClient && !(isShared && mayWait())) {
+        if (!holdsClient && !(order == null && mayWait())) {
             holdsClient = true;
             reply.connection().pauseInput();
         }
@@ -182,7 +189,7 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
     @Override
     public void letOthersPass() {
         reply.willWait();
-        if (holdsClient && isShared) {
+        if (holdsClient && order == null) {
             holdsClient = false;
             reply.connection().resumeInput();
         }
@@ -190,7 +197,7 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
 
     @Override
     public boolean isRepeatedBySender() {
-        return isShared;
+        return order == null;
     }
 
     @Override
@@ -240,13 +247,15 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
             return;
         }
         Forwarding forward = forwarding;
-        if (forward != null && isRedirection(result)) {
+        if (forward != null && forward.takes(result)) {
             forwarding = null;
             forward.forward(result, this::deliver);
             return;
         }
         reply.send(result);
-        order.finished(this);
+        if (order != null) {
+            order.finished(this);
+        }
         if (holdsClient) {
             reply.connection().resumeInput();
         }

@@ -48,6 +48,11 @@ public record ShardTask(
         return new ShardTask(BY_SLOT, keys[0].hashSlot(), 0, positionsOf(keys), null, false, read, null, false, null);
     }
 
+    /** Creates a read of keys in a whole database of the plain port. */
+    public static ShardTask readDatabase(int shard, int database, Key[] keys, ShardRead read) {
+        return new ShardTask(shard, NO_SLOT, database, positionsOf(keys), null, false, read, null, false, null);
+    }
+
     /** Creates a write of any keys of the shard that holds a hash slot. */
     public static ShardTask writeShard(int hashSlot, Bytes write, boolean takesMemory) {
         return new ShardTask(BY_SLOT, hashSlot, 0, NO_KEYS, write, takesMemory, null, null, false, null);

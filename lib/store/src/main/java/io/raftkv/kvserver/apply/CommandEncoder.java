@@ -25,6 +25,9 @@ public final class CommandEncoder {
     /** The first kind that stands for scripts. */
     public static final int FIRST_SCRIPT = 256;
 
+    /** Replies of a pipeline after which it ends early. All replicas keep the replies in the session of the client. */
+    public static final long PIPELINE_REPLY_BYTES = 256 << 10;
+
     private static final byte[][] NO_ARGS = {{}};
     private static final byte[] NAME = {};
 

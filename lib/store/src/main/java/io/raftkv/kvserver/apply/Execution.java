@@ -50,9 +50,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the loop of the shard.
  */
 sealed class Execution permits EarlyExecution, PartExecution {
-    /** Replies of a pipeline after which it ends early. All replicas keep the replies in the session of the client. */
-    static final long PIPELINE_REPLY_BYTES = 256 << 10;
-
     /** A write with more bytes is too long for the loop, whatever its keys contain. */
     private static final int QUICK_WRITE_BYTES = 1 << 20;
 
@@ -418,7 +415,7 @@ sealed class Execution permits EarlyExecution, PartExecution {
             }
             boolean isFull = !isFirst
                     && (log.steps - before >= Engine.MAX_STEPS
-                            || replyBytes + knownReplyBytes(call) > PIPELINE_REPLY_BYTES);
+                            || replyBytes + knownReplyBytes(call) > CommandEncoder.PIPELINE_REPLY_BYTES);
             RespValue reply = isFull ? null : alone(call, length, isFirst);
             if (reply == null) {
                 break;

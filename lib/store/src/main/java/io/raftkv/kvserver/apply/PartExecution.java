@@ -92,7 +92,7 @@ final class PartExecution extends Execution {
 
     private RespValue replies(List<Queued> commands) {
         boolean isDivisible = terms.isPipeline() && commands.size() > 1;
-        return executeAll(commands, call -> call, isDivisible ? PIPELINE_REPLY_BYTES : Long.MAX_VALUE);
+        return executeAll(commands, call -> call, isDivisible ? CommandEncoder.PIPELINE_REPLY_BYTES : Long.MAX_VALUE);
     }
 
     @Override

@@ -1,0 +1,84 @@
+package io.raftkv.kvserver.service;
+
+import static io.raftkv.kvserver.service.RawClient.command;
+import static io.raftkv.testkit.Patience.get;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.shard.FakeGroup;
+import io.raftkv.raft.RaftException;
+import io.raftkv.resp.RespClient;
+import io.raftkv.resp.RespValue;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** How the commands of the plain port travel: a pipeline together, and a single read straight to its shard. */
+class PlainBatchesTest {
+    @ParameterizedTest
+    @ValueSource(strings = {"INCR n", "LMOVE q q LEFT RIGHT"})
+    void aPipelineIsOneEntry(String write) throws Exception {
+        try (FakeServer server = new FakeServer(1);
+                RawClient client = new RawClient("RaftKV", server.plainPort(), 2)) {
+            client.call("RPUSH", "q", "a", "b");
+            int before = server.groups.get(0).proposals();
+            client.exchange(Collections.nCopies(200, command(write.split(" "))));
+            assertThat(server.groups.get(0).proposals() - before).isEqualTo(1);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"GETEX large EX 1000", "GET large"})
+    void writesWithLargeRepliesWaitUntilTheClientReads(String withValue) throws Exception {
+        int pairs = 200;
+        int inSockets = 60;
+        try (FakeServer server = new FakeServer(1, new Limits(1024, 2 << 20));
+                RawClient client = new RawClient("RaftKV", server.plainPort(), 2)) {
+            RespClient other = server.plainClient();
+            get(other.send("MSET", "large", "x".repeat(250_000), "n", "0"));
+            List<byte[][]> commands = new ArrayList<>();
+            for (int i = 0; i < pairs; i++) {
+                commands.add(command("INCR", "n"));
+                commands.add(command(withValue.split(" ")));
+            }
+            client.send(commands);
+            for (int i = 0; i < pairs; i++) {
+                assertThat(executed(other)).isLessThan(inSockets);
+            }
+            client.receive(commands.size());
+            assertThat(executed(other)).isEqualTo(pairs);
+        }
+    }
+
+    private static int executed(RespClient client) throws Exception {
+        return Integer.parseInt(get(client.send("GET", "n")).asText());
+    }
+
+    @Test
+    void aSingleReadFollowsTheLeaderAndKeepsItsPlace() throws Exception {
+        try (FakeServer leader = new FakeServer(1);
+                FakeServer former = FakeServer.forwardingTo(leader)) {
+            get(leader.plainClient().send("SET", "a", "old"));
+            FakeGroup group = former.groups.get(0);
+            AtomicInteger refusals = new AtomicInteger();
+            group.lead(FakeGroup.SELF, 3, true);
+            group.failWith(() -> {
+                refusals.incrementAndGet();
+                return new RaftException.NotLeader(FakeGroup.OTHER);
+            });
+            RespClient client = former.plainClient();
+            CompletableFuture<RespValue> read = client.send("GET", "a");
+            await().until(() -> refusals.get() > 1);
+            CompletableFuture<RespValue> write = client.send("SET", "a", "new");
+            group.lead(FakeGroup.OTHER, 4, false);
+            assertThat(get(read)).isEqualTo(RespValue.bulk("old"));
+            assertThat(get(write)).isEqualTo(RespValue.ok());
+        }
+    }
+}
