@@ -204,12 +204,12 @@
       </build>
     </profile>
     <profile>
-      <!-- ./mvnw -Ppackages -DskipTests package: see docs/releases.md. -->
+      <!-- ./mvnw -Ppackages -DskipTests package: see docs/reference/releases.md. -->
       <id>packages</id>
       <modules><module>packages</module></modules>
     </profile>
     <profile>
-      <!-- The libraries with sources and Javadoc, as repositories want them: see docs/releases.md. -->
+      <!-- The libraries with sources and Javadoc, as repositories want them: see docs/reference/releases.md. -->
       <id>release</id>
       <build>
         <plugins>

@@ -25,7 +25,7 @@ Options for a new cluster:
   --groups N              number of groups of servers; 0 starts only coordinators (default 2)
   --replicas N            servers in each group (default 3)
   --shards N              number of shards of a new cluster (default 16)
-  --reads strict|lease    how leaders confirm reads, see docs/operations.md (default strict)
+  --reads strict|lease    how leaders confirm reads, see docs/operate/operations.md (default strict)
   --coordinator-port P    port of the first coordinator; the others use the following ports (default 50000,
                           without the ports that open connections of other programs hold)
   --server-port P         port of the first server; the others use the following ports (default 7001)

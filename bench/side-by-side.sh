@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Compares RaftKV with its last release, Valkey and Kvrocks. Short measurements take turns, so that a slow moment of the machine
-# affects all systems of a table. docs/benchmarks.md describes the method.
+# affects all systems of a table. docs/reference/benchmarks.md describes the method.
 #
 # Usage: bench/side-by-side.sh [options] [part ...]
 #   commands          writes and reads beside Valkey, the floor and the last release, and the first seconds
@@ -21,7 +21,7 @@
 #   --value-size N    bytes of a value in the first four parts (default 100, at most 1,000)
 #   --keys N          values of 1,000 bytes in the other parts (default 1000000); `disk` has three fifths of them
 #   --short           one round with little warm-up; without a part, only `commands`
-#   --write           writes each table to docs/benchmarks.md when its part has ended, and at last the headlines to README.md
+#   --write           writes each table to docs/reference/benchmarks.md when its part has ended, and at last the headlines to README.md
 # Needs a build, the history of git, a C compiler, npm, redis-cli, pgrep, and micromamba to install the peers in target/peers.
 # All processes listen on 127.0.0.1. The script stops them at the end.
 set -euo pipefail
@@ -53,7 +53,7 @@ done
 [ "$value_size" -le 1000 ] || refuse "--value-size allows at most 1000"
 [ "$keys" -ge 1000 ] || refuse "--keys needs at least 1000"
 [ "$write" = 0 ] || [ "$rounds $warm $shards $value_size $keys" = '3 20 1 100 1000000' ] ||
-    refuse "--write needs the defaults that docs/benchmarks.md describes"
+    refuse "--write needs the defaults that docs/reference/benchmarks.md describes"
 
 here=$(cd "$(dirname "$0")/.." && pwd)
 . "$here/bench/side-by-side/systems.sh"
@@ -82,7 +82,7 @@ for part in "${all[@]}"; do
     cat "$work/table"
     echo
     if [ "$write" = 1 ]; then
-        write_table bench/side-by-side.sh "$part" "$here/docs/benchmarks.md"
+        write_table bench/side-by-side.sh "$part" "$here/docs/reference/benchmarks.md"
         has_written=1
     fi
     [ -n "${servers[large]:-}" ] || stop_all

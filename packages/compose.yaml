@@ -1,4 +1,4 @@
-# Three nodes on one machine, for Redis clients at 127.0.0.1:6379, 6380 and 6381. Load the image first: see docs/releases.md.
+# Three nodes on one machine, for Redis clients at 127.0.0.1:6379, 6380 and 6381. Load the image first: see docs/reference/releases.md.
 #
 #   export RAFTKV_PASSWORD=secret
 #   docker compose up --wait

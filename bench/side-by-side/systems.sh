@@ -49,7 +49,7 @@ peer() { # folder, package, program; prints the path of the program
 }
 
 last_release() { # prints its name and its commit
-    awk -F '[|` ]+' '/^\| [0-9.]+ \| `[0-9a-f]+` \|/ { last = $2 " " $3 } END { print last }' "$here/docs/releases.md"
+    awk -F '[|` ]+' '/^\| [0-9.]+ \| `[0-9a-f]+` \|/ { last = $2 " " $3 } END { print last }' "$here/docs/reference/releases.md"
 }
 
 info() { redis-cli -e -p "$1" info everything | tr -d '\r' | sed -n "s/^$2://p"; } # port, field

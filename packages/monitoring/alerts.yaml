@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. docs/monitoring.md explains the metrics, and what to do.
+# Alert rules for Prometheus. docs/operate/monitoring.md explains the metrics, and what to do.
 #
 # The job of all KV servers of a cluster must have one name, and so must that of its coordinators. Both names begin with "raftkv", and
 # only that of the coordinators contains "coordinator". See prometheus.yaml.
@@ -47,7 +47,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} replicas on {{ $labels.instance }} have stopped"
-          description: "Do not restart other servers. The log of this server has the reason, and docs/recovery.md the remedy."
+          description: "Do not restart other servers. The log of this server has the reason, and docs/operate/recovery.md the remedy."
 
       - alert: RaftKVReplicaDoesNotFit
         expr: raftkv_replicas{state="closed"} > 0
@@ -170,7 +170,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          description: "docs/security.md says how to renew it."
+          description: "docs/operate/security.md says how to renew it."
 
       - alert: RaftKVCertificateExpires
         expr: raftkv_certificate_expiry_timestamp_seconds - time() < 3 * 86400
@@ -178,7 +178,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires within 3 days, or has expired"
-          description: "New connections fail from then on. docs/security.md says how to renew it."
+          description: "New connections fail from then on. docs/operate/security.md says how to renew it."
 
       - alert: RaftKVCertificateNotReloaded
         expr: max without (certificate) (raftkv_certificate_reload_failed) == 1

@@ -51,7 +51,7 @@ class SampleFilesTest {
             | start | Nothing: restart the process. This holds for all settings of the coordinator. But `CONFIG SET requirepass` changes the default user of the cluster |
             | server | One server, until its restart |
             | servers | The same. From the plain port: all running servers, until their restarts |
-            | cluster | All servers, also after restarts. The value **wins over files and options**, until a [node](../docs/node.md#change-settings-and-users) starts with an edited line |
+            | cluster | All servers, also after restarts. The value **wins over files and options**, until a [node](../docs/start/node.md#change-settings-and-users) starts with an edited line |
 
             Without a stored value, each `raftkv server` uses its own one. `raftkv ctl status` names the differences.
             """;

@@ -16,14 +16,14 @@ import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** Generates docs/cli.md from the model of the command line. */
+/** Generates docs/reference/cli.md from the model of the command line. */
 class ReferencePageTest {
     private static final String HEAD = """
             # The `raftkv` command
 
             `raftkv COMMAND --help` prints the same texts. Results go to standard output, and messages to standard error.
             The exit code is 0 for success, 1 for a failure, and 2 for a wrong command line, unless a command states other codes.
-            The head of [bin/raftkv](../bin/raftkv) lists the environment variables. `ReferencePageTest` generates this page.
+            The head of [bin/raftkv](../../bin/raftkv) lists the environment variables. `ReferencePageTest` generates this page.
 
             """;
 
@@ -46,7 +46,7 @@ class ReferencePageTest {
                 CtlModel.commands(console).forEach(command -> section("###", "raftkv ctl " + command.name(), command));
             }
         }
-        GeneratedPage.check("docs/cli.md", page.toString());
+        GeneratedPage.check("docs/reference/cli.md", page.toString());
     }
 
     private void section(String level, String path, CommandSpec command) {

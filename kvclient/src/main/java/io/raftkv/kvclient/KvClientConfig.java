@@ -27,7 +27,7 @@ public record KvClientConfig(
     public enum Writes {
         /**
          * A write with a reply was executed once, and a write that failed at most once. Writes are sent in sessions, and are
-         * repeated until the reply or the deadline (docs/protocol.md).
+         * repeated until the reply or the deadline (docs/reference/protocol.md).
          */
         EXACTLY_ONCE,
         /**

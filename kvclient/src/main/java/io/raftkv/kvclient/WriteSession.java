@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A session with one shard, in which each write is executed once (docs/protocol.md). The session numbers the writes. It also
+ * A session with one shard, in which each write is executed once (docs/reference/protocol.md). The session numbers the writes. It also
  * acknowledges large replies, so that the shard does not have to keep them.
  *
  * <p>Threads: the client's event loop.

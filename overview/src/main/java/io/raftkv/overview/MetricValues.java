@@ -5,7 +5,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * The metrics of one process at one moment: the reply to {@code RKV.METRICS} or {@code COORD.METRICS}. docs/metrics.md describes the
+ * The metrics of one process at one moment: the reply to {@code RKV.METRICS} or {@code COORD.METRICS}. docs/reference/metrics.md describes the
  * names.
  *
  * <pre>{@code

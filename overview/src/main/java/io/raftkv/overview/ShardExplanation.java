@@ -82,7 +82,7 @@ public final class ShardExplanation {
                     + ". If that clock is late, set it."
                     + " Otherwise a clock was ahead: dates such as that of EXPIREAT pass too early, and TTLs at half speed. That ends in "
                     + 2 * leadSeconds
-                    + " s, or with a backup and a restore into a new cluster, see docs/recovery.md.");
+                    + " s, or with a backup and a restore into a new cluster, see docs/operate/recovery.md.");
         }
     }
 
@@ -200,7 +200,7 @@ public final class ShardExplanation {
         addClosed(view, shard, lines);
         if (copies.stream().anyMatch(copy -> copy.hasFailed() && !copy.isClosed())) {
             lines.add(
-                    "Failed replicas do not count for a majority. docs/recovery.md explains how to skip a command that"
+                    "Failed replicas do not count for a majority. docs/operate/recovery.md explains how to skip a command that"
                             + " cannot be applied.");
         } else if (!copies.isEmpty() && copies.stream().noneMatch(ReplicaStatus::isClosed)) {
             lines.add(majority(view, copies.get(0)));

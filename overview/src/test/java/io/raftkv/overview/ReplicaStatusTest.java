@@ -48,7 +48,8 @@ class ReplicaStatusTest {
 
         ClusterView down =
                 new ClusterView(map, List.of(), Map.of(one, List.of(failed), two, List.of(failed)), Map.of());
-        assertThat(ShardExplanation.of(down, down.shards().get(0))).anyMatch(line -> line.contains("docs/recovery.md"));
+        assertThat(ShardExplanation.of(down, down.shards().get(0)))
+                .anyMatch(line -> line.contains("docs/operate/recovery.md"));
     }
 
     private static ClusterView viewOf(ReplicaStatus one, ReplicaStatus two) {

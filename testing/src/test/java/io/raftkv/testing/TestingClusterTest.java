@@ -76,7 +76,7 @@ class TestingClusterTest {
         Path sources = Path.of("src/test/java/io/raftkv/testing");
         String tests = Files.readString(sources.resolve("TestingCoordinatorTest.java"))
                 + Files.readString(sources.resolve("TestingClusterTest.java"));
-        String manual = Files.readString(Project.ROOT.resolve("docs/testing.md"));
+        String manual = Files.readString(Project.ROOT.resolve("docs/libraries/testing.md"));
         assertThat(Pattern.compile("(?s)```java(.*?)```").matcher(manual).results())
                 .hasSize(2)
                 .allSatisfy(block -> assertThat(tests).containsIgnoringWhitespaces(block.group(1)));

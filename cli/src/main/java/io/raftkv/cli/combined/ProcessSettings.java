@@ -46,7 +46,7 @@ record ProcessSettings(
             if (!names.isEmpty()) {
                 notices.add(
                         "without effect here: " + String.join(", ", names)
-                                + ". Unlike redis-server, raftkv node stays in the foreground, and logs here; see docs/redis-server.md");
+                                + ". Unlike redis-server, raftkv node stays in the foreground, and logs here; see docs/start/redis-server.md");
             }
             return new ProcessSettings(false, null, null, socket, List.copyOf(notices));
         }

@@ -53,7 +53,7 @@ final class OutOfMemoryGuard extends AppenderBase<ILoggingEvent> {
     private void end(String error) {
         System.err.println("out of memory; the process ends: " + error
                 + "\nIncrease the limit (RAFTKV_JAVA_OPTS=-Xmx..., -XX:MaxDirectMemorySize=...) or store less data;"
-                + " see docs/sizing.md");
+                + " see docs/operate/sizing.md");
         halt.accept(EXIT_CODE);
     }
 }

@@ -51,7 +51,7 @@ final class ShellHelp {
         String name = about.toUpperCase(Locale.ROOT);
         CommandSpec command = KvCommands.find(about);
         return command == null
-                ? "  KV servers have no command " + name + "; docs/commands.md lists all commands."
+                ? "  KV servers have no command " + name + "; docs/reference/commands.md lists all commands."
                 : row(name, command.summary());
     }
 

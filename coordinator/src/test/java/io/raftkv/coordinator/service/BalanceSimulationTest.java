@@ -84,7 +84,7 @@ class BalanceSimulationTest {
         }
     }
 
-    /** Logs the figures of docs/sizing.md. */
+    /** Logs the figures of docs/operate/sizing.md. */
     @Test
     @Tag("full")
     @Tag("soak")

@@ -6,7 +6,7 @@ import io.raftkv.callback.RaftClient;
 import io.raftkv.callback.RaftClientImp;
 import java.util.concurrent.CountDownLatch;
 
-/** The smallest member of a service: {@code Worker index address}. docs/callback-api.md explains it. */
+/** The smallest member of a service: {@code Worker index address}. docs/libraries/callback-api.md explains it. */
 public final class Worker implements RaftCallBack {
     final RaftClient client = new RaftClient(this);
     private final CountDownLatch lost = new CountDownLatch(1);

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/** The code of docs/java-client.md. */
+/** The code of docs/use/java-client.md. */
 final class ClientRecipes {
     private ClientRecipes() {}
 

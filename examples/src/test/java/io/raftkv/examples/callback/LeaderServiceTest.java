@@ -129,7 +129,8 @@ class LeaderServiceTest {
         Path sources = Path.of("src/main/java/io/raftkv/examples/callback");
         String compiled =
                 Files.readString(sources.resolve("Worker.java")) + Files.readString(sources.resolve("Recipes.java"));
-        String pages = Files.readString(Path.of("../docs/callback-api.md")) + Files.readString(Path.of("../README.md"));
+        String pages = Files.readString(Path.of("../docs/libraries/callback-api.md"))
+                + Files.readString(Path.of("../README.md"));
         assertThat(Pattern.compile("(?s)```java(.*?)```")
                         .matcher(pages)
                         .results()

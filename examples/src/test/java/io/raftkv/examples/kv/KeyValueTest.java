@@ -55,7 +55,7 @@ class KeyValueTest {
     @Test
     void theManualAndTheReadmeShowCodeThatIsCompiled() throws IOException {
         String compiled = Files.readString(Path.of("src/main/java/io/raftkv/examples/kv/ClientRecipes.java"));
-        assertThat(javaBlocks("docs/java-client.md")).hasSize(8).allSatisfy(code -> assertThat(compiled)
+        assertThat(javaBlocks("docs/use/java-client.md")).hasSize(8).allSatisfy(code -> assertThat(compiled)
                 .containsIgnoringWhitespaces(code));
         assertThat(javaBlocks("README.md"))
                 .filteredOn(code -> code.contains("KvClient"))

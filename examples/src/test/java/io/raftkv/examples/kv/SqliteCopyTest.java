@@ -52,7 +52,8 @@ class SqliteCopyTest {
 
     @Test
     void theManualShowsCodeThatIsCompiled() throws IOException {
-        String shown = Files.readString(Project.ROOT.resolve("docs/changes.md")).split("```java", -1)[1];
+        String shown =
+                Files.readString(Project.ROOT.resolve("docs/use/changes.md")).split("```java", -1)[1];
 
         assertThat(Files.readString(Path.of("src/main/java/io/raftkv/examples/kv/SqliteCopy.java")))
                 .containsIgnoringWhitespaces(shown.substring(0, shown.indexOf("```")));

@@ -53,7 +53,7 @@ final class ServerCommands {
 
     /** Lets the errors say why commands of Redis are missing. All other commands must be in the table. */
     static void explainMissing(CommandTable rows) {
-        String page = "; docs/compatibility.md lists the differences from Redis";
+        String page = "; docs/use/compatibility.md lists the differences from Redis";
         String absent = "it is a command of Redis that RaftKV " + BuildInfo.OWN.version() + " does not support" + page;
         rows.explain(RedisNames.all(), absent);
         rows.explain(RedisNames.MODULES, absent);

@@ -206,7 +206,7 @@ final class TransactionCommands {
         Command command = route.find(name);
         if (command == null) {
             throw new CommandException("ERR '" + subcommand(args).name()
-                    + "' cannot be used in a transaction; docs/compatibility.md lists the differences from Redis");
+                    + "' cannot be used in a transaction; docs/use/compatibility.md lists the differences from Redis");
         } else if (shards.memory.state() != MemoryState.FREE
                 && !shards.memory.cache().canFreeMemory()) {
             throw new CommandException(Errors.NO_MEMORY_REPLY.errorMessage()); // As in Redis, also if it needs none.

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The routing of a server in a cluster of 300 servers, whose one shard was split into 4,096. Logs the figures of docs/sizing.md. */
+/** The routing of a server in a cluster of 300 servers, whose one shard was split into 4,096. Logs the figures of docs/operate/sizing.md. */
 @Tag("full")
 class LargeClusterTest {
     private static final Logger LOG = LoggerFactory.getLogger(LargeClusterTest.class);

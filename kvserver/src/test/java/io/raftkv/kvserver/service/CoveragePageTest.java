@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Generates docs/coverage.md from the lists of commands of Redis, Valkey and RaftKV. */
+/** Generates docs/reference/coverage.md from the lists of commands of Redis, Valkey and RaftKV. */
 @Tag("full")
 class CoveragePageTest {
 
@@ -27,7 +27,7 @@ class CoveragePageTest {
             # The commands of Redis 8.8 and Valkey 9.1
 
             Of these %d commands, RaftKV supports %d without a difference. %d are different, and %d are absent.
-            [commands.md](commands.md) has the difference of each command, and [compatibility.md](compatibility.md) those of all commands. The
+            [commands.md](commands.md) has the difference of each command, and [compatibility.md](../use/compatibility.md) those of all commands. The
             modules for JSON, search, filters and time series are absent too. `CoveragePageTest` generates this page from the lists of the three servers.
             """;
 
@@ -51,11 +51,11 @@ class CoveragePageTest {
                 if (!own.contains(name)) {
                     assertThat(client.call(name.split("\\|")).text())
                             .startsWith("ERR unknown ")
-                            .contains("docs/compatibility.md");
+                            .contains("docs/use/compatibility.md");
                 }
             }
         }
-        GeneratedPage.check("docs/coverage.md", page());
+        GeneratedPage.check("docs/reference/coverage.md", page());
     }
 
     private static Set<String> commandsAt(int port) throws IOException {

@@ -61,7 +61,7 @@ public record CoordinatorConfig(
         @Setting(
                 text =
                         "How the KV servers of a new cluster confirm reads: `strict` asks a majority, `lease` relies on clocks"
-                                + " and is faster. Read [when a lease is safe](../docs/operations.md#reads-by-lease) first. It has"
+                                + " and is faster. Read [when a lease is safe](../docs/operate/operations.md#reads-by-lease) first. It has"
                                 + " no effect once the cluster is formed.",
                 defaultValue = "strict")
         ReadPolicy reads,
@@ -70,7 +70,7 @@ public record CoordinatorConfig(
                 text =
                         "Where the databases of clients without cluster support lie in a new cluster: `together` in shard 0, or"
                                 + " `spread` over all shards. If they are spread, a command can use only"
-                                + " [one database](../docs/operations.md#the-databases-of-clients-without-cluster-support)."
+                                + " [one database](../docs/operate/operations.md#the-databases-of-clients-without-cluster-support)."
                                 + " It has no effect once the cluster is formed.",
                 defaultValue = "together")
         DatabaseLayout databases,

@@ -64,7 +64,7 @@ public record OperationSettings(
         @Setting(
                 text =
                         "Whether all servers of a group lead shards (`spread`), or one leads all of them (`together`). With"
-                                + " `together`, cluster clients see the others as [replicas](../docs/operations.md#reads-at-followers).",
+                                + " `together`, cluster clients see the others as [replicas](../docs/operate/operations.md#reads-at-followers).",
                 defaultValue = "spread")
         @Changeable(SettingScope.CLUSTER)
         Leaders leaders,
@@ -89,7 +89,7 @@ public record OperationSettings(
         @Setting(
                 name = "shared-database",
                 text =
-                        "The database of the port `plain` that a new cluster [shares](../docs/shared-database.md) among all shards. -1: none.",
+                        "The database of the port `plain` that a new cluster [shares](../docs/use/shared-database.md) among all shards. -1: none.",
                 min = -1,
                 max = 15,
                 defaultValue = "-1")
@@ -98,7 +98,7 @@ public record OperationSettings(
         @Setting(
                 name = "shared-pipeline-order",
                 text =
-                        "The [order](../docs/shared-database.md#pipelines) that a pipeline keeps in a shared database: among all its commands"
+                        "The [order](../docs/use/shared-database.md#pipelines) that a pipeline keeps in a shared database: among all its commands"
                                 + " (`connection`), or among those of each key (`key`), which is quicker.",
                 defaultValue = "connection")
         @Changeable(SettingScope.CLUSTER)
@@ -107,7 +107,7 @@ public record OperationSettings(
         @Setting(
                 name = "archive-backlog",
                 text =
-                        "By how much the log may grow for entries that an [archive](../docs/restore-to-a-moment.md) lacks."
+                        "By how much the log may grow for entries that an [archive](../docs/operate/restore-to-a-moment.md) lacks."
                                 + " Beyond that, the archive gets a gap.",
                 defaultValue = "" + (4L << 30))
         @In(value = Unit.BYTES, max = "1024gb")

@@ -8,7 +8,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first word of an error of a KV server, and what it means for another attempt (docs/protocol.md).
+ * The first word of an error of a KV server, and what it means for another attempt (docs/reference/protocol.md).
  *
  * <p>A script can write, and then reply with an error of its choice. Without a {@link ScriptError} mark, a temporary code makes
  * clients execute it again. So the table has no codes of the coordinator or of Redis that KV servers do not use for commands on keys.

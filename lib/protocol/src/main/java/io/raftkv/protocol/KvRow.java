@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param event for each changed key; null if there is none, or if the arguments decide
  * @param tips how a client of a cluster should send the command
  * @param categories of the ACL, besides those that follow from the flags; empty for those of the group
- * @param difference from Redis, for docs/commands.md; may be empty
+ * @param difference from Redis, for docs/reference/commands.md; may be empty
  */
 record KvRow(
         CommandSpec spec,

@@ -106,7 +106,7 @@ final class ServerRows {
                         "Changes the users of the whole cluster. Only a node has an ACL file, and `SAVE` is refused. [protocol.md](protocol.md#users) has the details.")
                 .keyless("config", -2, SHARED, "Returns and changes settings.")
                 .differs(
-                        "The [scope](../config/REFERENCE.md#scopes) of a setting says which servers a change reaches, and whether it outlasts restarts. `REWRITE` is not supported.")
+                        "The [scope](../../config/REFERENCE.md#scopes) of a setting says which servers a change reaches, and whether it outlasts restarts. `REWRITE` is not supported.")
                 .keyless("slowlog", -2, SHARED, "Returns slow commands.")
                 .keyless("latency", -2, SHARED, "Returns how long commands took.")
                 .keyless("monitor", 1, OWN_CONNECTION, "Returns all commands that this server receives.", ADMIN)
@@ -129,7 +129,7 @@ final class ServerRows {
                         "Names a server that works, for clients that are configured for Sentinel.",
                         ADMIN)
                 .differs(
-                        "Works at the plain port and the Sentinel port. It cannot change anything. See [applications.md](applications.md#sentinel).")
+                        "Works at the plain port and the Sentinel port. It cannot change anything. See [applications.md](../use/applications.md#sentinel).")
                 .keyless(
                         "bgsave",
                         -1,
@@ -139,7 +139,7 @@ final class ServerRows {
                         "noscript",
                         "no_async_loading")
                 .differs(
-                        "At the cluster port, and on `raftkv server`, it writes only the snapshots. See [backup.md](backup.md#the-rdb-file-of-a-node).")
+                        "At the cluster port, and on `raftkv server`, it writes only the snapshots. See [backup.md](../operate/backup.md#the-rdb-file-of-a-node).")
                 .keyless(
                         "save",
                         1,
@@ -162,7 +162,7 @@ final class ServerRows {
                         "no_multi",
                         "allow_busy")
                 .differs(
-                        "Only in `raftkv node`. `NOSAVE` drops no write, and `ABORT` stops nothing. See [redis-server.md](redis-server.md#stop).")
+                        "Only in `raftkv node`. `NOSAVE` drops no write, and `ABORT` stops nothing. See [redis-server.md](../start/redis-server.md#stop).")
                 .keyless(
                         "sync",
                         1,
@@ -173,7 +173,7 @@ final class ServerRows {
                         "no_async_loading",
                         "no_multi")
                 .differs(
-                        "Serves `redis-cli --rdb`. No writes follow the file, so a replica is refused. See [backup.md](backup.md#redis-cli).")
+                        "Serves `redis-cli --rdb`. No writes follow the file, so a replica is refused. See [backup.md](../operate/backup.md#redis-cli).")
                 .keyless(
                         "replconf",
                         -1,
@@ -269,7 +269,7 @@ final class ServerRows {
         return new CommandRows("transactions")
                 .keyless("multi", 1, TRANSACTION, "Begins a transaction.", FIRST)
                 .differs(
-                        "Commands on the server or the connection [run after the others](compatibility.md#transactions), and some are refused.")
+                        "Commands on the server or the connection [run after the others](../use/compatibility.md#transactions), and some are refused.")
                 .keyless("exec", 1, TRANSACTION, "Executes the queued commands of a transaction.", EXEC)
                 .differs(
                         "A watched key that has come and gone counts as unchanged if the leader has changed meanwhile.")
@@ -284,7 +284,7 @@ final class ServerRows {
         return new CommandRows("cluster")
                 .keyless("cluster", -2, SHARED, "Returns the state of shards and servers.")
                 .differs(
-                        "Every server is a master with the hash slots that it leads. There are replicas only with [`leaders together`](operations.md#reads-at-followers).")
+                        "Every server is a master with the hash slots that it leads. There are replicas only with [`leaders together`](../operate/operations.md#reads-at-followers).")
                 .keyless("routing", 2, SHARED, "Returns the shard map and the leaders of the shards.", "stale")
                 .categories("@connection")
                 .keyless(

@@ -18,7 +18,7 @@ class ErrorCodeTest {
 
     /** Returns the text of the manual between two marks. */
     private static String manual(String from, String to) throws IOException {
-        String page = Files.readString(Project.ROOT.resolve("docs/protocol.md"));
+        String page = Files.readString(Project.ROOT.resolve("docs/reference/protocol.md"));
         int start = page.indexOf(from);
         return page.substring(start, page.indexOf(to, start));
     }

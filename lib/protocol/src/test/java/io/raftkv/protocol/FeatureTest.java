@@ -87,6 +87,6 @@ class FeatureTest {
                 .stream()
                 .map(level -> "| " + level.getKey() + " | " + level.getValue() + " |\n")
                 .collect(Collectors.joining("", "| level | adds |\n|---|---|\n", ""));
-        GeneratedPage.checkPart("docs/releases.md", "FeatureTest", table);
+        GeneratedPage.checkPart("docs/reference/releases.md", "FeatureTest", table);
     }
 }

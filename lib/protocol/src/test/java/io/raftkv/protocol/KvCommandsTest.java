@@ -104,10 +104,10 @@ class KvCommandsTest {
                 .collect(Collectors.joining("", """
                         # Commands
 
-                        Arguments, replies and errors are those of Redis 8, with the additions of Valkey 9. [compatibility.md](compatibility.md)
+                        Arguments, replies and errors are those of Redis 8, with the additions of Valkey 9. [compatibility.md](../use/compatibility.md)
                         explains what is different for all commands, and [coverage.md](coverage.md) lists the absent ones.
                         `KvCommandsTest` generates this page.
                         """, ""));
-        GeneratedPage.check("docs/commands.md", text);
+        GeneratedPage.check("docs/reference/commands.md", text);
     }
 }

@@ -6,7 +6,7 @@ package io.raftkv.raft;
  * <p>The stopped replica neither votes nor serves until it is opened again. Its votes and entries are on disk.
  *
  * <p>If the same command fails on all replicas, the group has no leader. An operator can remove the command from the log, see
- * docs/recovery.md.
+ * docs/operate/recovery.md.
  *
  * @param index log index of the entry that could not be applied; 0 if the failure concerns no entry
  * @param command position of the command in this entry, from 0

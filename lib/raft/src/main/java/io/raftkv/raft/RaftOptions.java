@@ -45,7 +45,7 @@ public final class RaftOptions implements Cloneable {
     /** A leader with a stalled disk steps down if no transfer has succeeded within this time. At least diskStallMs. */
     public int diskDeadMs = 10_000;
     /**
-     * Age from which a restored copy of the data folder is detected, see docs/data-loss.md. Costs a small write on this
+     * Age from which a restored copy of the data folder is detected, see docs/internals/data-loss.md. Costs a small write on this
      * server and its peers per period with writes.
      */
     public int bootEpochMs = 60_000;

@@ -4,22 +4,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.testkit.Project;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks that the links of all documents lead to a file and a heading, and that the classes in explanations exist. */
+/** Checks that links and messages lead to a file and a heading, and that the classes in explanations exist. */
 class DocumentsTest {
     private static final Path ROOT = Project.ROOT;
     private static final Pattern LINK = Pattern.compile("\\]\\((?!https?:)([^)#\\s]*)#?([^)\\s]*)\\)");
+    private static final Pattern PAGE = Pattern.compile("\\b(docs/[\\w/-]+\\.md)#?([\\w-]*)");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
     private static final Pattern CLASS = Pattern.compile("`([A-Z][a-z]+[A-Z]\\w*)[^`]*`");
 
@@ -58,14 +61,17 @@ class DocumentsTest {
                 .collect(Collectors.toSet());
     }
 
+    private static boolean exists(Path target, String anchor) throws IOException {
+        return Files.exists(target) && (anchor.isEmpty() || anchors(target).contains(anchor));
+    }
+
     @Test
     void linksLeadToFilesAndHeadings() throws IOException {
         List<String> broken = new ArrayList<>();
         for (Path document : documents()) {
             for (MatchResult link : LINK.matcher(prose(document)).results().toList()) {
                 Path target = link.group(1).isEmpty() ? document : document.resolveSibling(link.group(1));
-                if (!Files.exists(target)
-                        || (!link.group(2).isEmpty() && !anchors(target).contains(link.group(2)))) {
+                if (!exists(target, link.group(2))) {
                     broken.add(document + ": " + link.group());
                 }
             }
@@ -78,8 +84,44 @@ class DocumentsTest {
         Path index = ROOT.resolve("docs/README.md");
         assertThat(LINK.matcher(prose(index)).results().map(link -> index.resolveSibling(link.group(1))))
                 .containsAll(documents().stream()
-                        .filter(page -> ROOT.resolve("docs").equals(page.getParent()) && !page.equals(index))
+                        .filter(page -> page.startsWith(ROOT.resolve("docs")) && !page.equals(index))
+                        .filter(page -> !page.startsWith(ROOT.resolve("docs/adr")))
                         .toList());
+    }
+
+    /** Returns the sources, scripts, alerts and files of settings. */
+    private static List<Path> shippedTexts() throws IOException {
+        List<Path> folders = new ArrayList<>();
+        Project.modules().forEach(module -> folders.add(module.resolve("src/main")));
+        Stream.of(".ci", "FastTest", "bench", "bin", "config", "packages")
+                .map(ROOT::resolve)
+                .forEach(folders::add);
+        List<Path> texts = new ArrayList<>();
+        for (Path folder : folders.stream().filter(Files::isDirectory).toList()) {
+            try (Stream<Path> files = Files.walk(folder)) {
+                files.filter(file -> Files.isRegularFile(file) && !file.startsWith(folder.resolve("target")))
+                        .forEach(texts::add);
+            }
+        }
+        return texts;
+    }
+
+    @Test
+    void messagesAlertsAndScriptsNamePagesThatExist() throws IOException {
+        Set<String> named = new TreeSet<>();
+        List<String> broken = new ArrayList<>();
+        for (Path file : shippedTexts()) {
+            for (MatchResult page : PAGE.matcher(Files.readString(file, StandardCharsets.ISO_8859_1))
+                    .results()
+                    .toList()) {
+                named.add(page.group(1));
+                if (!exists(ROOT.resolve(page.group(1)), page.group(2))) {
+                    broken.add(file + ": " + page.group());
+                }
+            }
+        }
+        assertThat(named).contains("docs/operate/recovery.md", "docs/use/compatibility.md");
+        assertThat(broken).isEmpty();
     }
 
     private static Stream<String> javaFiles(String... folders) throws IOException {
@@ -105,8 +147,8 @@ class DocumentsTest {
         String run = withoutLayout(Files.readString(
                         ROOT.resolve("lib/raft/src/test/java/io/raftkv/raft/SamplesTest.java"))
                 + javaFiles("examples/counter/src", "examples/tickets/src").collect(Collectors.joining()));
-        String texts = Files.readString(ROOT.resolve("docs/raft-library.md"))
-                + Files.readString(ROOT.resolve("docs/raft-service.md"))
+        String texts = Files.readString(ROOT.resolve("docs/libraries/raft-library.md"))
+                + Files.readString(ROOT.resolve("docs/libraries/raft-service.md"))
                 + javaFiles("lib/raft/src/main", "lib/service/src/main").collect(Collectors.joining());
 
         assertThat(SAMPLE.matcher(texts).results().map(sample -> sample.group(1)))
@@ -123,7 +165,7 @@ class DocumentsTest {
                 .results()
                 .map(name -> name.group(1))
                 .collect(Collectors.toSet());
-        for (String name : List.of("docs/glossary.md", "ARCHITECTURE.md")) {
+        for (String name : List.of("docs/reference/glossary.md", "ARCHITECTURE.md")) {
             assertThat(CLASS.matcher(prose(ROOT.resolve(name))).results().map(found -> found.group(1)))
                     .as(name)
                     .isNotEmpty()

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Generates the figures of README.md from the tables of docs/benchmarks.md. {@code bench/side-by-side.sh --write} runs it. */
+/** Generates the figures of README.md from the tables of docs/reference/benchmarks.md. {@code bench/side-by-side.sh --write} runs it. */
 class ReadmeFiguresTest {
     private static final String FIGURES = """
             | | RaftKV | Valkey 9.1 | ratio |
@@ -63,7 +63,7 @@ class ReadmeFiguresTest {
 
     @Test
     void theFiguresAreThoseOfTheBenchmarks() throws IOException {
-        String page = Files.readString(Project.ROOT.resolve("docs/benchmarks.md"));
+        String page = Files.readString(Project.ROOT.resolve("docs/reference/benchmarks.md"));
         String pipelined = "50 × 16 pipelined";
         String large = "[\\d,]+ values of 1,000 bytes";
         String disk = page.substring(page.indexOf("### Shards on disk"));

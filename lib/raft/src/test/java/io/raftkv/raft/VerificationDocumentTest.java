@@ -18,9 +18,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks that all tests, scenarios and planted bugs named in {@code docs/verification.md} and in the index of tests exist. */
+/** Checks that all tests, scenarios and planted bugs named in {@code docs/internals/verification.md} and in the index of tests exist. */
 class VerificationDocumentTest {
-    private static final Path DOCUMENT = Project.ROOT.resolve("docs/verification.md");
+    private static final Path DOCUMENT = Project.ROOT.resolve("docs/internals/verification.md");
     private static final Path INDEX = Path.of("src", "test", "README.md");
     private static final Path RESOURCES = Path.of("src", "test", "resources");
 

@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The words of the protocol. docs/raft-service.md describes the commands. */
+/** The words of the protocol. docs/libraries/raft-service.md describes the commands. */
 final class Wire {
     /** The largest command, query or reply. */
     static final int MAX_BYTES = 8 << 20;

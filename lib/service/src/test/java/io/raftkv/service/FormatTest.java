@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** The bytes in docs/format.md. */
+/** The bytes in docs/internals/format.md. */
 class FormatTest {
     private static final Roster ROSTER =
             new Roster(7, 2, List.of(new Roster.Member(9, HostPort.parse("a:1"), Roster.Part.VOTER)));

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A seed chooses accidents, and an operator repairs each one as docs/raft-service.md says. After each step, the running members must have
+ * A seed chooses accidents, and an operator repairs each one as docs/libraries/raft-service.md says. After each step, the running members must have
  * their roles, and each acknowledged command once. At the end, a member can be added and removed.
  *
  * <p>The members use real threads, sockets and files, so a seed repeats the steps but not their timing. {@code -Dservice.seeds=N} sets the

@@ -17,7 +17,7 @@ public final class GeneratedPage {
     /**
      * Fails unless the page has this text.
      *
-     * @param page from the top folder, such as {@code docs/cli.md}
+     * @param page from the top folder, such as {@code docs/reference/cli.md}
      */
     public static void check(String page, String text) throws IOException {
         Path file = Project.ROOT.resolve(page);

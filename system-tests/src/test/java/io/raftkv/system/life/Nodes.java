@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** The nodes of one life, and the procedures of docs/node.md on them. */
+/** The nodes of one life, and the procedures of docs/start/node.md on them. */
 final class Nodes implements AutoCloseable {
     private final Path folder;
     private final Transcript transcript;

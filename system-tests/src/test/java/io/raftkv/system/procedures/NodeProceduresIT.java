@@ -44,7 +44,7 @@ class NodeProceduresIT {
         CHECK;
 
         String commands() throws Exception {
-            return blocks("install.md", "Three machines").get(ordinal());
+            return blocks("start/install.md", "Three machines").get(ordinal());
         }
     }
 
@@ -83,7 +83,7 @@ class NodeProceduresIT {
     private void growToThreeNodes() throws Exception {
         startRedis();
         run(FIRST, Step.INSTALL.commands() + Step.MAKE_KEYS.commands());
-        run(FIRST, blocks("install.md", "Begin with the data of a Redis").get(0) + Step.START.commands());
+        run(FIRST, blocks("start/install.md", "Begin with the data of a Redis").get(0) + Step.START.commands());
         awaitLog(FIRST, "listening on");
         startClients();
         assertThat(run(FIRST, Step.CHECK.commands())).endsWith("OK\n");
@@ -111,7 +111,7 @@ class NodeProceduresIT {
         awaitLog(LAST, "in group 2");
         awaitWrites("six nodes");
 
-        List<String> retire = Manual.row("install.md", "take a machine out");
+        List<String> retire = Manual.row("start/install.md", "take a machine out");
         run(LAST, retire.get(0));
         run(FIRST, retire.get(1));
         awaitWrites("the first node has retired");

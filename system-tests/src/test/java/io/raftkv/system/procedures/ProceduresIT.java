@@ -42,8 +42,9 @@ class ProceduresIT {
 
     /** Runs commands in a shell that has the variables of the installation. */
     private Run attempt(String address, String commands) throws Exception {
-        String variables =
-                blocks("large-clusters.md", "1. Install the package").get(0).replaceAll("(?m)^apt-get .*$", "");
+        String variables = blocks("operate/large-clusters.md", "1. Install the package")
+                .get(0)
+                .replaceAll("(?m)^apt-get .*$", "");
         return machines.run(address, variables.replace("me=" + FIRST, "me=" + address) + commands);
     }
 
@@ -89,12 +90,12 @@ class ProceduresIT {
     void install(@TempDir Path folder) throws Exception {
         Tools.require("redis-cli", "redis-cli", "--version");
         machines = new Machines(folder, ADDRESSES);
-        runOnEach(blocks("large-clusters.md", "1. Install the package").get(0));
-        run(FIRST, blocks("large-clusters.md", "2. Make the keys").get(0));
-        runOnEach(blocks("large-clusters.md", "3. Write the settings").get(0));
-        runOnEach(blocks("large-clusters.md", "4. Start the cluster").get(0));
-        run(FIRST, blocks("large-clusters.md", "4. Start the cluster").get(1));
-        assertThat(run(FIRST, String.join("", blocks("large-clusters.md", "5. Make users"))))
+        runOnEach(blocks("operate/large-clusters.md", "1. Install the package").get(0));
+        run(FIRST, blocks("operate/large-clusters.md", "2. Make the keys").get(0));
+        runOnEach(blocks("operate/large-clusters.md", "3. Write the settings").get(0));
+        runOnEach(blocks("operate/large-clusters.md", "4. Start the cluster").get(0));
+        run(FIRST, blocks("operate/large-clusters.md", "4. Start the cluster").get(1));
+        assertThat(run(FIRST, String.join("", blocks("operate/large-clusters.md", "5. Make users"))))
                 .isEqualTo("OK\n".repeat(5));
         assertThat(run(FIRST, REDIS_CLI + "-p 6379 set plain world")).isEqualTo("OK\n");
     }
@@ -107,7 +108,7 @@ class ProceduresIT {
     @Test
     @Order(1)
     void seeTheState() throws Exception {
-        String status = blocks("monitoring.md", "See the state of the cluster")
+        String status = blocks("operate/monitoring.md", "See the state of the cluster")
                 .get(0)
                 .lines()
                 .findFirst()
@@ -132,7 +133,10 @@ class ProceduresIT {
         String withoutKey = "export RAFTKV_COORDINATORS=$me:50000,$me:50001,$me:50002\n";
         Run restart = attempt(
                 FIRST,
-                withoutKey + blocks("operations.md", "Restart servers").get(1).replace("--for 10m", "--for 3s"));
+                withoutKey
+                        + blocks("operate/operations.md", "Restart servers")
+                                .get(1)
+                                .replace("--for 10m", "--for 3s"));
         assertThat(restart.code()).isNotZero();
         assertThat(restart.err()).contains("10.0.0.1:50000 accepts only TLS connections");
     }
@@ -159,7 +163,9 @@ class ProceduresIT {
         run(last, "chmod 600 /etc/raftkv/server.pem");
         Processes.patiently().until(() -> metric(last, 9110, failed) == 1);
 
-        run(FIRST, blocks("security.md", "Replace keys and certificates").get(0));
+        run(
+                FIRST,
+                blocks("operate/security.md", "Replace keys and certificates").get(0));
         Processes.patiently().until(() -> metric(last, 9110, expiry) > before && metric(last, 9110, failed) == 0);
         String shown = "openssl s_client -connect %s:6379 < /dev/null | openssl x509".formatted(last);
         String renewed = run(FIRST, "openssl x509 -in /etc/raftkv/server.pem");
@@ -168,7 +174,9 @@ class ProceduresIT {
 
     private void replaceThePeerKey() throws Exception {
         String before = run(FIRST, "openssl x509 -in /etc/raftkv/peers.pem");
-        run(FIRST, blocks("security.md", "Replace keys and certificates").get(1));
+        run(
+                FIRST,
+                blocks("operate/security.md", "Replace keys and certificates").get(1));
         for (String address : ADDRESSES) {
             assertThat(run(address, "cat /etc/raftkv/peers.pem"))
                     .doesNotContain(before)
@@ -186,7 +194,7 @@ class ProceduresIT {
         runOnEach(
                 "echo 'tls-protocols: TLSv1.2 TLSv1.3' | tee -a /etc/raftkv/server.yaml /etc/raftkv/coordinator.yaml");
 
-        run(FIRST, blocks("operations.md", "Restart servers").get(1));
+        run(FIRST, blocks("operate/operations.md", "Restart servers").get(1));
 
         for (String address : ADDRESSES) {
             assertThat(machines.logs(address).lines().filter(line -> line.matches("(server|coordinator) \\S+ closed")))
@@ -208,7 +216,9 @@ class ProceduresIT {
         String lost = ADDRESSES.get(1);
         run(lost, "kill -9 $(cat /run/raftkv-server.pid); systemctl stop raftkv-server; rm -r /var/lib/raftkv/server");
 
-        assertThat(run(FIRST, blocks("recovery.md", "A data folder is lost").get(0)))
+        assertThat(run(
+                        FIRST,
+                        blocks("operate/recovery.md", "A data folder is lost").get(0)))
                 .isEqualTo("ok\nok\n");
         // The new server takes over its leaderships now. For a moment, each of these shards has no leader.
         Processes.patiently().untilAsserted(() -> assertThat(
@@ -221,7 +231,7 @@ class ProceduresIT {
     @Order(6)
     void restoreABackup() throws Exception {
         List<String> steps =
-                blocks("backup.md", "Backup and restore").get(0).lines().toList();
+                blocks("operate/backup.md", "Backup and restore").get(0).lines().toList();
         run(FIRST, steps.get(0) + "\n" + steps.get(1));
         assertThat(run(FIRST, REDIS_CLI + "-c -p 7001 del shop:1\n" + REDIS_CLI + "-p 6379 del plain"))
                 .isEqualTo("1\n1\n");
@@ -234,7 +244,7 @@ class ProceduresIT {
     @Order(7)
     void restoreAMoment() throws Exception {
         String archive = "/var/lib/raftkv-backup/backups";
-        List<String> steps = blocks("restore-to-a-moment.md", "Restore")
+        List<String> steps = blocks("operate/restore-to-a-moment.md", "Restore")
                 .get(0)
                 .replace("/backups/archive", archive)
                 .lines()

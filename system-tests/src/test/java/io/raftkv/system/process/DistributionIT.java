@@ -53,14 +53,19 @@ class DistributionIT {
                 named.addAll(find(PAGE, 0, source));
             }
         }
-        for (String page : List.of("README.md", "docs/README.md", "docs/concepts.md")) {
+        for (String page : List.of("README.md", "docs/README.md", "docs/start/concepts.md")) {
             find(LINK, 1, Project.ROOT.resolve(page))
                     .forEach(link -> named.add(
                             Path.of(page).resolveSibling(link).normalize().toString()));
         }
         named.addAll(
                 List.of("FastTest/start.sh", "packages/monitoring/alerts.yaml", "packages/helm/raftkv/Chart.yaml"));
-        assertThat(named).contains("docs/recovery.md", "docs/README.md", "docs/dashboard.png", "docs/concepts.svg");
+        assertThat(named)
+                .contains(
+                        "docs/operate/recovery.md",
+                        "docs/README.md",
+                        "docs/operate/dashboard.png",
+                        "docs/start/concepts.svg");
 
         List<Path> archives = files(Project.ROOT.resolve("cli/target"), "**/cli/target/raftkv-*.zip");
         assertThat(archives).hasSize(1);

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The drill of docs/mirror.md for a lost cluster, with processes. {@code -Dlost.keys} sets the size. */
+/** The drill of docs/operate/mirror.md for a lost cluster, with processes. {@code -Dlost.keys} sets the size. */
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 @Tag("full")
 @Tag("soak")
@@ -49,7 +49,7 @@ class LostClusterIT {
     }
 
     private List<String[]> commands(String heading, String address, String... more) throws IOException {
-        return Manual.blocks("mirror.md", heading)
+        return Manual.blocks("operate/mirror.md", heading)
                 .get(0)
                 .lines()
                 .map(line ->

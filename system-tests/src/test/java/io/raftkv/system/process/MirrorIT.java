@@ -231,7 +231,7 @@ class MirrorIT {
 
     private static Stream<String> commands(String heading, RedisServer target) {
         try {
-            return Manual.blocks("mirror.md", heading).get(0).lines().map(line -> line.replace("raftkv ", "")
+            return Manual.blocks("operate/mirror.md", heading).get(0).lines().map(line -> line.replace("raftkv ", "")
                     .replace("10.0.0.9:6379", target.address()));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -449,8 +449,8 @@ class MirrorIT {
                 server,
                 "--tls-key-file",
                 server);
-        Matcher rights =
-                Pattern.compile("`(~\\* .*?)`").matcher(Files.readString(Project.ROOT.resolve("docs/mirror.md")));
+        Matcher rights = Pattern.compile("`(~\\* .*?)`")
+                .matcher(Files.readString(Project.ROOT.resolve("docs/operate/mirror.md")));
         assertThat(rights.find()).isTrue();
         target.keys.call((Object[]) ("ACL SETUSER ann on >secret " + rights.group(1)).split(" "));
         plain.call("SET", "a", 1);

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Upgrades a cluster of processes, server by server, as docs/operations.md describes it. */
+/** Upgrades a cluster of processes, server by server, as docs/operate/operations.md describes it. */
 @Tag("full")
 class UpgradeIT {
     private static final int SHARDS = 4;

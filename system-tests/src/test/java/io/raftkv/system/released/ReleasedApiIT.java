@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Compares the public Java API with that of each release, by japicmp. Programs must still link, and still compile. */
 class ReleasedApiIT {
-    /** As in docs/releases.md. */
+    /** As in docs/reference/releases.md. */
     private static final Set<String> PUBLIC_PACKAGES = Set.of(
             "io.raftkv.kvclient",
             "io.raftkv.callback",

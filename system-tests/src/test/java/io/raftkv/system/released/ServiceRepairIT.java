@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Follows docs/raft-service.md with {@code raftkv} and with processes. Their program is built against release 0.4, and runs with the
+ * Follows docs/libraries/raft-service.md with {@code raftkv} and with processes. Their program is built against release 0.4, and runs with the
  * libraries of that release or with the present ones.
  */
 @Tag("full")

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.params.SetParams;
 
-/** Starts a node with a clock that is two hours ahead, and then follows "A clock was ahead" of docs/recovery.md. */
+/** Starts a node with a clock that is two hours ahead, and then follows "A clock was ahead" of docs/operate/recovery.md. */
 @Tag("full")
 @Tag("soak")
 class ClockIT {
@@ -42,7 +42,7 @@ class ClockIT {
             Processes.patiently()
                     .untilAsserted(() -> assertThat(node.log).content().contains("s ahead of this server's clock"));
             assertThat(raftkv("ctl", node.config(), "status")).containsPattern("its time is \\d{4} s ahead");
-            assertThat(raftkv("ctl", node.config(), "explain", "0")).contains("docs/recovery.md");
+            assertThat(raftkv("ctl", node.config(), "explain", "0")).contains("docs/operate/recovery.md");
             raftkv("backup", node.config(), backup);
             node.terminate();
 

@@ -28,12 +28,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Generates docs/metrics.md from the metrics of a real server and a real coordinator, and checks the files that use them. */
+/** Generates docs/reference/metrics.md from the metrics of a real server and a real coordinator, and checks the files that use them. */
 class MetricsReferenceTest {
     private static final String HEAD = """
             # Metrics
 
-            [monitoring.md](monitoring.md#metrics) says which ones to watch. Labels stand in braces. Many names follow those of etcd.
+            [monitoring.md](../operate/monitoring.md#metrics) says which ones to watch. Labels stand in braces. Many names follow those of etcd.
             `MetricsReferenceTest` generates this page.
 
             Each process also has the usual metrics of the Java client of Prometheus. They depend on the JVM and the system:
@@ -86,7 +86,7 @@ class MetricsReferenceTest {
         List<Metric> servers = ownMetrics(ofServer);
         List<Metric> coordinators = ownMetrics(ofCoordinator);
         GeneratedPage.check(
-                "docs/metrics.md",
+                "docs/reference/metrics.md",
                 HEAD.formatted(OF_JAVA.stream().map(start -> "`" + start + "*`").collect(Collectors.joining(", ")))
                         + table("All processes", servers, coordinators::contains)
                         + table("KV servers", servers, metric -> !coordinators.contains(metric))
@@ -120,7 +120,11 @@ class MetricsReferenceTest {
     /** Otherwise a panel would stay empty, and an alert would never fire. */
     @ParameterizedTest
     @ValueSource(
-            strings = {"packages/monitoring/alerts.yaml", "packages/monitoring/grafana.json", "docs/monitoring.md"})
+            strings = {
+                "packages/monitoring/alerts.yaml",
+                "packages/monitoring/grafana.json",
+                "docs/operate/monitoring.md"
+            })
     void boardAlertsAndDocumentsUseMetricsThatExist(String file) throws IOException {
         // Histograms have no line of their own.
         Set<String> existing = find("(?m)^(?:# TYPE )?(\\w+)[ {]", ofServer + ofCoordinator);

@@ -18,7 +18,7 @@ import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * Writes and reads what all objects of an archive have in common (docs/format.md). The name of an object is a <i>stem</i>, a hyphen, and its
+ * Writes and reads what all objects of an archive have in common (docs/internals/format.md). The name of an object is a <i>stem</i>, a hyphen, and its
  * <i>id</i>: the beginning of its SHA-256. So no writer can replace an object by other bytes.
  *
  * <pre>gzip(u32 magic | u8 version | u16 length | stem | body)</pre>

@@ -50,7 +50,7 @@ public final class ReplicaComparison {
         String difference = state.difference();
         if (difference != null && !isReported) {
             LOG.error(
-                    "shard {}: this replica or the leader must be replaced, because {}; see docs/recovery.md",
+                    "shard {}: this replica or the leader must be replaced, because {}; see docs/operate/recovery.md",
                     ShardIds.shardOf(group.id()),
                     difference);
         }

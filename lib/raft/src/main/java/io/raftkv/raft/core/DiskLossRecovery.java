@@ -11,7 +11,7 @@ import java.util.random.RandomGenerator;
  * <p>The recovery ends with an entry that the leader has appended after the first marked reply, as soon as the entry is
  * durable on the replica and on a majority of the <em>other</em> voters (see {@link RejoinBarrier}). From then on no log
  * without that entry can win a later term, so neither a lost vote nor a lost acknowledgement matters. In the present
- * term the replica counts its vote as given to the leader. docs/data-loss.md has the proof.
+ * term the replica counts its vote as given to the leader. docs/internals/data-loss.md has the proof.
  *
  * <p>Threads: the group's loop.
  */

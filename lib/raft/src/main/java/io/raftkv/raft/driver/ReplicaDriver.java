@@ -390,7 +390,7 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
         replica.setFailure(failure);
         if (!failure.lacksMemory()) {
             LOG.error(
-                    "group {} {}: stopped on this server, the other groups continue: {}; docs/recovery.md says what to do",
+                    "group {} {}: stopped on this server, the other groups continue: {}; docs/operate/recovery.md says what to do",
                     groupId,
                     self,
                     failure,

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The content of a log of the first format: the state of each group, and the places of its entries. Files, records and items have the
- * form that docs/format.md describes; only entries and configurations differ. A torn tail is ignored, and any other invalid record is
+ * form that docs/internals/format.md describes; only entries and configurations differ. A torn tail is ignored, and any other invalid record is
  * damage.
  *
  * <p>Threads: one at a time.

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the state in a snapshot of the first format, and checks each block. The header lacks the cluster time; blocks and footer have
- * the form that docs/format.md describes.
+ * the form that docs/internals/format.md describes.
  *
  * <p>Threads: one at a time.
  */

@@ -5,7 +5,7 @@
  *   <li>{@link io.raftkv.raft.log.SharedLog} is the entry point. The driver decides when to write and what to keep.
  *   <li>{@link io.raftkv.raft.log.Disk} is the interface to files. {@link io.raftkv.raft.log.FileDisk} implements it;
  *       the simulator has its own implementation.
- *   <li>{@code docs/format.md} describes the files.
+ *   <li>{@code docs/internals/format.md} describes the files.
  * </ul>
  *
  * <p>Threads: the package has none of its own. Everything except reads runs on the log executor.

@@ -15,7 +15,7 @@ import java.util.TreeMap;
 
 /**
  * The boot epochs of a server, and the last epoch in which it saw each peer. Stored in the file {@code boots} of the
- * data folder (docs/format.md).
+ * data folder (docs/internals/format.md).
  *
  * <p>If a peer saw this server in an epoch that the history does not {@linkplain #contains contain}, the folder is an
  * older copy, or belongs to another server.

@@ -49,7 +49,7 @@ import org.slf4j.LoggerFactory;
  * </ul>
  *
  * <p>Peers also detect a folder that was restored from an older copy. Its replicas recover from their peers
- * (docs/recovery.md).
+ * (docs/operate/recovery.md).
  *
  * <p>Life cycle: {@link RaftServerBuilder#start}, then {@link #foundGroup}, {@link #joinGroup} or {@link #reopenGroup} for each
  * group, then {@link #close}. If the disk

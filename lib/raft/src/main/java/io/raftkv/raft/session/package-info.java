@@ -11,7 +11,7 @@
  *
  * <p>A repeated command is not executed again; its first result is returned again. All of this is replicated state, so
  * it survives changes of leader, crashes and snapshots. The network is not part of this package: {@link SessionLink}
- * sends requests to the group. The formats are in docs/format.md.
+ * sends requests to the group. The formats are in docs/internals/format.md.
  */
 @NullMarked
 package io.raftkv.raft.session;

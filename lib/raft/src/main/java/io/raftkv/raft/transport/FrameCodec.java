@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes and decodes frames. A frame contains all messages from one server to another in one loop iteration. See
- * docs/format.md.
+ * docs/internals/format.md.
  *
  * <pre>
  * frame:    u8 version = 1 | u24 tag | u32 body length | u32 CRC32C of the body | body

@@ -319,7 +319,7 @@ class ChangedProgramTest {
         awaitText("ab");
     }
 
-    /** docs/format.md describes these bytes. */
+    /** docs/internals/format.md describes these bytes. */
     @Test
     void featuresKeepTheirBytes() throws IOException {
         String mark = "f5a3c16e9b2d4087d1e64b7f38c09a52";

@@ -166,7 +166,7 @@ class DamageOutcomesTest {
                     && image.keySet().stream()
                             .noneMatch(name -> name.startsWith("log/") && name.compareTo(file.getKey()) > 0);
             if (isLastLog) {
-                // This looks like a tail that was never synced, see docs/recovery.md.
+                // This looks like a tail that was never synced, see docs/operate/recovery.md.
                 continue;
             }
             for (int from = 0; from < file.getValue().length; from += 7) {

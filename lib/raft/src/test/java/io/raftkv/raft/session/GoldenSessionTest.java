@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Version 1 of the commands and of the state, byte by byte; see docs/format.md. {@link #main} writes the files. */
+/** Version 1 of the commands and of the state, byte by byte; see docs/internals/format.md. {@link #main} writes the files. */
 class GoldenSessionTest {
     private static final SessionLimits LIMITS = new SessionLimits(100, 16, 4096, 1000);
 

@@ -168,7 +168,7 @@ public final class OpenTransactions {
         void writeTo(DataOutputStream out) throws IOException;
     }
 
-    /** Returns the present state, in the form of docs/format.md. */
+    /** Returns the present state, in the form of docs/internals/format.md. */
     Output freeze() {
         List<Lock> frozenLocks = List.copyOf(locks.values());
         List<Commit> frozenCommits = List.copyOf(commits.values());

@@ -146,7 +146,7 @@ class AcrossStepsTest {
         assertThat(shard.log.sharing().phase()).isEqualTo(Sharing.Phase.SHARED);
     }
 
-    /** The bytes of docs/format.md. They must stay readable. */
+    /** The bytes of docs/internals/format.md. They must stay readable. */
     @Test
     void aSnapshotHasTheLocksAndTheSharedDatabase() throws Exception {
         shard.apply(Sharing.encode(3, Sharing.Step.SHARE, 7, 1, 1));

@@ -151,7 +151,7 @@ class WriteStopsTest {
         assertThat(outcome.shards()).isEqualTo(4);
     }
 
-    /** The bytes of docs/format.md. They must stay readable. */
+    /** The bytes of docs/internals/format.md. They must stay readable. */
     @Test
     void aSnapshotHasTheStops() throws Exception {
         stop("one", WriteStops.LASTING);

@@ -390,7 +390,8 @@ public final class Invariants {
             LogSummary log = replica(voter).log;
             boolean holds =
                     replica(voter).promisedIndex >= index && (log.termAt(index) == term || index < log.startIndex());
-            // An entry that was lost after it was counted still counts: docs/recovery.md explains why that is safe.
+            // An entry that was lost after it was counted still counts: docs/operate/recovery.md explains why that is
+            // safe.
             return holds || index <= replica(voter).agreedIndex(leader.leads);
         };
         if (!configurations.mayDecide(index, leader.log, promised)) {

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 
 /**
  * Copies the disks of running servers, and selects copies to restore later. Everything that the server has promised
- * since then is lost. A copy is restored only if its peers must detect that, as docs/recovery.md explains: since the
+ * since then is lost. A copy is restored only if its peers must detect that, as docs/operate/recovery.md explains: since the
  * copy was made, all other servers have accepted a later boot epoch of the server with the same folder.
  */
 final class DiskBackups {

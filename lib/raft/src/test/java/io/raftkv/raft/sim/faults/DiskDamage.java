@@ -18,7 +18,7 @@ import java.util.stream.LongStream;
  * damaged at a time, so that all data can be repaired.
  *
  * <p>In the newest log file, only records that a later record proves to be durable are damaged. Damage behind them
- * looks like a torn tail; see docs/recovery.md.
+ * looks like a torn tail; see docs/operate/recovery.md.
  */
 public final class DiskDamage {
     /** Which disks of a run may be damaged. */
