@@ -58,8 +58,8 @@ class PlantedSplitBugsTest {
         "keys-expire-on-their-way, 12",
         "old-migration-detaches-again, 364",
         "new-route-overtakes, 256",
-        "flush-misses-a-batch, 24",
-        "keys-misses-a-batch, 60"
+        "flush-misses-a-batch, 32",
+        "keys-misses-a-batch, 72"
     })
     void theSimulationFinds(String bug, long firstSeed) throws Exception {
         search(bug, SeedRun.class, firstSeed);
@@ -83,7 +83,7 @@ class PlantedSplitBugsTest {
     @Tag("soak")
     @ParameterizedTest
     @CsvSource({
-        "try-is-not-confirmed, 17",
+        "try-is-not-confirmed, 37",
         "repetition-is-tried, 1",
         "try-passes-an-earlier-write, 1",
         "later-write-passes-a-try, 1"

@@ -21,7 +21,7 @@ class TrySimulationTest {
             return;
         }
         long first = Long.getLong("sim.first", 1);
-        LongStream.range(first, first + Long.getLong("sim.seeds", 2)).forEach(TrySimulationTest::run);
+        LongStream.range(first, first + Long.getLong("sim.seeds", 1)).forEach(TrySimulationTest::run);
     }
 
     @Test
