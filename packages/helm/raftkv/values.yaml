@@ -19,7 +19,7 @@ shards: 16
 
 # Only for mode separate.
 coordinator:
-  replicas: 3 # has no effect once the cluster is formed: see docs/operate/coordinator.md
+  replicas: 3 # has no effect once the cluster is formed: see docs/operate/large-clusters.md
   storage: 2Gi
   storageClass: "" # the default class of the cluster
   resources:

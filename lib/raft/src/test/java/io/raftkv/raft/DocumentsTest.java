@@ -39,9 +39,15 @@ class DocumentsTest {
                     .filter(file -> file.toString().endsWith(".md"))
                     .forEach(documents::add);
         }
-        documents.add(ROOT.resolve("examples/tickets/README.md"));
-        documents.add(ROOT.resolve("lib/raft/src/test/README.md"));
-        documents.add(ROOT.resolve("packages/helm/raftkv/README.md"));
+        Stream.of(
+                        "examples/tickets/README.md",
+                        "kvserver/src/test/README.md",
+                        "lib/raft/src/test/README.md",
+                        "lib/raft/src/test/SCENARIOS.md",
+                        "packages/helm/raftkv/README.md",
+                        "system-tests/RELEASES.md")
+                .map(ROOT::resolve)
+                .forEach(documents::add);
         return documents;
     }
 

@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks that all tests, scenarios and planted bugs named in {@code docs/internals/verification.md} and in the index of tests exist. */
+/** Checks that all tests, scenarios and planted bugs named in {@code docs/internals/verification.md} and in the indexes of tests exist. */
 class VerificationDocumentTest {
     private static final Path DOCUMENT = Project.ROOT.resolve("docs/internals/verification.md");
     private static final Path INDEX = Path.of("src", "test", "README.md");
@@ -49,7 +49,9 @@ class VerificationDocumentTest {
 
     @Test
     void allNamedTestsScenariosAndPlantedBugsExist() throws IOException {
-        String text = Files.readString(DOCUMENT) + Files.readString(INDEX);
+        String text = Files.readString(DOCUMENT)
+                + Files.readString(INDEX)
+                + Files.readString(Project.ROOT.resolve("kvserver/src/test/README.md"));
         Map<String, String> sources = sources();
         List<String> missing = new ArrayList<>();
         for (MatchResult name : quoted(text, "([A-Z]\\w+)\\.([a-z]\\w+)")) {

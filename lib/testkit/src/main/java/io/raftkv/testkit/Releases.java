@@ -4,7 +4,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Lists the releases whose data and programs the tests keep. See docs/reference/releases.md.
+ * Lists the releases whose data and programs the tests keep. See system-tests/RELEASES.md.
  *
  * <p>Threads: any.
  */

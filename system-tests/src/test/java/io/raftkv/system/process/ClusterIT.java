@@ -277,7 +277,7 @@ class ClusterIT {
         }
     }
 
-    /** Executes the steps of docs/operate/operations.md, with a server that does not return. */
+    /** Executes the steps of docs/operate/large-clusters.md, with a server that does not return. */
     @Test
     @Order(8)
     @Tag("soak")

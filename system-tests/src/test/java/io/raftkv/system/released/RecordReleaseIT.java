@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Builds the commit of a release, and lets it write the files that later builds are compared with. See docs/reference/releases.md. */
+/** Builds the commit of a release, and lets it write the files that later builds are compared with. See system-tests/RELEASES.md. */
 @EnabledIfSystemProperty(named = "record", matches = ".+")
 class RecordReleaseIT {
     private static final String LIBRARIES =

@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
 
 /**
  * Executes the commands of a scenario on a few replicas of the Raft core. Time, messages and disks move only by
- * commands. docs/internals/scenarios.md describes the commands.
+ * commands. src/test/SCENARIOS.md describes the commands.
  */
 final class Scenario {
     private record Flight(int from, int to, Message message) {}

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.TestFactory;
 /**
  * Plays the files in {@code src/test/resources/scenarios} and compares their output. A line that begins with {@code >}
  * is a command of {@link Scenario}. The lines after it, up to the next empty one, are the expected output. With
- * {@code -Dscenarios.rewrite=true} the test writes the actual output to the files. docs/internals/scenarios.md explains how to
+ * {@code -Dscenarios.rewrite=true} the test writes the actual output to the files. src/test/SCENARIOS.md explains how to
  * write a scenario.
  */
 class ScenarioTest {
