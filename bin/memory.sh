@@ -65,16 +65,16 @@ heap_flags() { # command, MiB of heap that maxmemory needs
     if [ "$1" = node ] && [ "$memory" -gt 0 ]; then
         outside=176 # For classes, code and threads.
         if [ "$memory" -lt 448 ]; then
-            outside=88
+            outside=85
             echo "$frugal"
         fi
-        room=$(((memory - outside) * 6 / 7)) # Unread replies take an eighth of the heap's size, and the tables of the collector a 24th.
+        room=$(((memory - outside) * 11 / 13)) # Unread replies take an eighth of the heap's size. The collector and the kernel need tables for it.
         heap=$(($2 > 144 ? $2 : 144))
         heap=$((heap < room ? heap : room))
         heap=$((heap > memory / 2 ? heap : memory / 2))
         heap=$((heap > initial ? heap : initial))
         missing=$((($2 > heap ? $2 : heap) - room))
-        [ $missing -le 0 ] || echo "-Draftkv.missing.mib=$((missing * 7 / 6 + 1))"
+        [ $missing -le 0 ] || echo "-Draftkv.missing.mib=$((missing * 13 / 11 + 1))"
         echo "-Xmx${heap}m"
         least=48 # An idle process touches all of its young generation in time.
     fi

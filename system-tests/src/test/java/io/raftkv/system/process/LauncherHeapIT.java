@@ -39,7 +39,7 @@ class LauncherHeapIT {
             -XX:MaxRAM=200m,                       node,                    100,  true
             -XX:MaxRAM=256m,                       node,                    144,  false
             -XX:MaxRAM=2g,                         node,                    1024, false
-            -XX:MaxRAM=2g,                         node --maxmemory 1500mb, 1604, true
+            -XX:MaxRAM=2g,                         node --maxmemory 1500mb, 1584, true
             -XX:MaxRAM=2g -Xms128m,                node --maxmemory 1gb,    1572, false
             -XX:MaxRAM=2g -Xms1200m,               node,                    1200, false
             -XX:MaxRAM=2g -XX:MaxRAMPercentage=75, node,                    1536, false
