@@ -255,11 +255,19 @@ final class PlainBatch {
 
     /** After large replies, further writes wait until the client has read enough. Reads reserve their memory themselves. */
     private void nextWithRoom() {
-        Consumer<RespValue> refuse = error -> ended(1, error);
         if (repliedBytes < CommandEncoder.PIPELINE_REPLY_BYTES
                 || !commands.get(ended).command().isWrite()
-                || replies.get(ended).reserve(CommandEncoder.PIPELINE_REPLY_BYTES, this::next, refuse)) {
+                || replies.get(ended).reserve(CommandEncoder.PIPELINE_REPLY_BYTES, this::next, this::withoutRoom)) {
             next();
+        }
+    }
+
+    /** A client that has gone needs no room. It would not learn that one write is missing among the others. */
+    private void withoutRoom(RespValue error) {
+        if (replies.get(ended).connection().isClosing()) {
+            next();
+        } else {
+            ended(1, error);
         }
     }
 

@@ -21,6 +21,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** How the commands of the plain port travel: a pipeline together, and a single read straight to its shard. */
 class PlainBatchesTest {
+    private static final int PAIRS = 200;
+
     @ParameterizedTest
     @ValueSource(strings = {"INCR n", "LMOVE q q LEFT RIGHT"})
     void aPipelineIsOneEntry(String write) throws Exception {
@@ -36,23 +38,40 @@ class PlainBatchesTest {
     @ParameterizedTest
     @ValueSource(strings = {"GETEX large EX 1000", "GET large"})
     void writesWithLargeRepliesWaitUntilTheClientReads(String withValue) throws Exception {
-        int pairs = 200;
-        int inSockets = 60;
         try (FakeServer server = new FakeServer(1, new Limits(1024, 2 << 20));
                 RawClient client = new RawClient("RaftKV", server.plainPort(), 2)) {
             RespClient other = server.plainClient();
-            get(other.send("MSET", "large", "x".repeat(250_000), "n", "0"));
-            List<byte[][]> commands = new ArrayList<>();
-            for (int i = 0; i < pairs; i++) {
-                commands.add(command("INCR", "n"));
-                commands.add(command(withValue.split(" ")));
+            sendWithoutReading(client, withValue, other);
+            client.receive(2 * PAIRS);
+            assertThat(executed(other)).isEqualTo(PAIRS);
+        }
+    }
+
+    @Test
+    void aWriteThatWaitsForItsClientIsNotSkippedWhenTheClientLeaves() throws Exception {
+        try (FakeServer server = new FakeServer(1, new Limits(1024, 2 << 20))) {
+            RespClient other = server.plainClient();
+            try (RawClient client = new RawClient("RaftKV", server.plainPort(), 2)) {
+                sendWithoutReading(client, "GETEX large EX 1000", other);
             }
-            client.send(commands);
-            for (int i = 0; i < pairs; i++) {
-                assertThat(executed(other)).isLessThan(inSockets);
-            }
-            client.receive(commands.size());
-            assertThat(executed(other)).isEqualTo(pairs);
+            await().until(() -> get(other.send("EXISTS", "last")).asLong() == 1);
+            assertThat(executed(other)).isEqualTo(PAIRS);
+        }
+    }
+
+    /** Sends pairs of a count and a command with a large reply, and then a last write. Checks that most of them wait. */
+    private static void sendWithoutReading(RawClient client, String withValue, RespClient other) throws Exception {
+        int inSockets = 60;
+        get(other.send("MSET", "large", "x".repeat(250_000), "n", "0"));
+        List<byte[][]> commands = new ArrayList<>();
+        for (int i = 0; i < PAIRS; i++) {
+            commands.add(command("INCR", "n"));
+            commands.add(command(withValue.split(" ")));
+        }
+        commands.add(command("SET", "last", "1"));
+        client.send(commands);
+        for (int i = 0; i < PAIRS; i++) {
+            assertThat(executed(other)).isLessThan(inSockets);
         }
     }
 
