@@ -48,10 +48,12 @@ final class PlainBatch {
     private final List<Reply> replies = new ArrayList<>();
     private long bytes;
 
-    /** What the replies to writes count in their connection. */
+    private boolean hasWrite;
+
+    /** What the replies from the log count in their connection. */
     private long expectedBytes;
 
-    /** The replies to the requests that have ended. Those of a shared database are all expected, and do not count. */
+    /** The replies to the requests that have ended. */
     private long repliedBytes;
 
     /** The number of the last command among all of its client. */
@@ -109,12 +111,22 @@ final class PlainBatch {
         replies.add(reply);
         last = number;
         bytes += more;
-        // A request to a whole database ends when its replies are large, however many commands it has.
-        if ((expectedBytes < CommandEncoder.PIPELINE_REPLY_BYTES || shared.contains(command.database()))
-                && command.command().returnsValue(command.args())) {
+        hasWrite |= command.command().isWrite();
+        if (needsExpectation(command)) {
             reply.expect(LocalShards.UNKNOWN_REPLY_BYTES);
             expectedBytes += LocalShards.UNKNOWN_REPLY_BYTES;
         }
+    }
+
+    private boolean needsExpectation(Queued command) {
+        if (!command.command().isWrite()) {
+            // Reads behind a write travel in the log, and reserve nothing. Counting one of them limits the batches that
+            // wait.
+            return hasWrite && expectedBytes == 0;
+        }
+        // A request to a whole database ends when its replies are large, however many commands it has.
+        return (expectedBytes < CommandEncoder.PIPELINE_REPLY_BYTES || shared.contains(command.database()))
+                && command.command().returnsValue(command.args());
     }
 
     void abandon() {
@@ -239,7 +251,7 @@ final class PlainBatch {
                 replies.get(ended++).send(result);
             }
         }
-        if (ended < commands.size() && !shared.contains(commands.get(ended).database())) {
+        if (ended < commands.size()) {
             repliedBytes += result.heapBytes();
         }
         proceed();

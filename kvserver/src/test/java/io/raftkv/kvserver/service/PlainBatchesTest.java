@@ -17,11 +17,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** How the commands of the plain port travel: a pipeline together, and a single read straight to its shard. */
 class PlainBatchesTest {
-    private static final int PAIRS = 200;
+    private static final int COUNTS = 200;
 
     @ParameterizedTest
     @ValueSource(strings = {"INCR n", "LMOVE q q LEFT RIGHT"})
@@ -36,14 +37,20 @@ class PlainBatchesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"GETEX large EX 1000", "GET large"})
-    void writesWithLargeRepliesWaitUntilTheClientReads(String withValue) throws Exception {
+    @CsvSource({"GETEX large EX 1000, false", "GET large, false", "GET large;PING, false", "GET large, true"})
+    void writesWithLargeRepliesWaitUntilTheClientReads(String withValue, boolean isShared) throws Exception {
         try (FakeServer server = new FakeServer(1, new Limits(1024, 2 << 20));
                 RawClient client = new RawClient("RaftKV", server.plainPort(), 2)) {
+            if (isShared) {
+                assertThat(server.call("RKV.SHARE", "0", "SHARE")
+                                .asList()
+                                .get(1)
+                                .asText())
+                        .isEqualTo("shared");
+            }
             RespClient other = server.plainClient();
-            sendWithoutReading(client, withValue, other);
-            client.receive(2 * PAIRS);
-            assertThat(executed(other)).isEqualTo(PAIRS);
+            client.receive(sendWithoutReading(client, withValue, other));
+            assertThat(executed(other)).isEqualTo(COUNTS);
         }
     }
 
@@ -55,24 +62,27 @@ class PlainBatchesTest {
                 sendWithoutReading(client, "GETEX large EX 1000", other);
             }
             await().until(() -> get(other.send("EXISTS", "last")).asLong() == 1);
-            assertThat(executed(other)).isEqualTo(PAIRS);
+            assertThat(executed(other)).isEqualTo(COUNTS);
         }
     }
 
-    /** Sends pairs of a count and a command with a large reply, and then a last write. Checks that most of them wait. */
-    private static void sendWithoutReading(RawClient client, String withValue, RespClient other) throws Exception {
+    /** Sends counts in turn with other commands, and then a last write. Checks that most of them wait, and returns their number. */
+    private static int sendWithoutReading(RawClient client, String withValue, RespClient other) throws Exception {
         int inSockets = 60;
         get(other.send("MSET", "large", "x".repeat(250_000), "n", "0"));
         List<byte[][]> commands = new ArrayList<>();
-        for (int i = 0; i < PAIRS; i++) {
+        for (int i = 0; i < COUNTS; i++) {
             commands.add(command("INCR", "n"));
-            commands.add(command(withValue.split(" ")));
+            for (String line : withValue.split(";")) {
+                commands.add(command(line.split(" ")));
+            }
         }
         commands.add(command("SET", "last", "1"));
         client.send(commands);
-        for (int i = 0; i < PAIRS; i++) {
+        for (int i = 0; i < COUNTS; i++) {
             assertThat(executed(other)).isLessThan(inSockets);
         }
+        return commands.size();
     }
 
     private static int executed(RespClient client) throws Exception {
