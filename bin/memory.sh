@@ -25,6 +25,10 @@ elastic="-Draftkv.heap.elastic=true -XX:MaxNewSize=200m -XX:MinHeapFreeRatio=30 
 # address, archived classes stay pages of a file, which the system can drop.
 frugal="-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=10 -XX:ParallelGCThreads=2 -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0"
 
+# A node needs this much for classes, code and threads. Its heap may take 11 of 13 parts of the rest: unread replies take an eighth of the heap's
+# size, and the collector and the kernel need tables for it.
+outside_mib=176 heap_parts=11 all_parts=13
+
 has_largest=false has_initial=false has_tuning=false size_flags=
 note_options() { # the text of variables or of a file
     for option in $1; do
@@ -63,18 +67,18 @@ heap_flags() { # command, MiB of heap that maxmemory needs
     memory=${sizes% *} initial=${sizes#* }
     heap=$((memory / 4)) least=256
     if [ "$1" = node ] && [ "$memory" -gt 0 ]; then
-        outside=176 # For classes, code and threads.
+        outside=$outside_mib
         if [ "$memory" -lt 448 ]; then
             outside=85
             echo "$frugal"
         fi
-        room=$(((memory - outside) * 11 / 13)) # Unread replies take an eighth of the heap's size. The collector and the kernel need tables for it.
+        room=$(((memory - outside) * heap_parts / all_parts))
         heap=$(($2 > 144 ? $2 : 144))
         heap=$((heap < room ? heap : room))
         heap=$((heap > memory / 2 ? heap : memory / 2))
         heap=$((heap > initial ? heap : initial))
         missing=$((($2 > heap ? $2 : heap) - room))
-        [ $missing -le 0 ] || echo "-Draftkv.missing.mib=$((missing * 13 / 11 + 1))"
+        [ $missing -le 0 ] || echo "-Draftkv.missing.mib=$((missing * all_parts / heap_parts + 1))"
         echo "-Xmx${heap}m"
         least=48 # An idle process touches all of its young generation in time.
     fi

@@ -40,6 +40,15 @@ start_daemon() {
     }
 }
 
+# A container may have a read-only root. Native sockets and imports then keep their nameless files in the working directory.
+if raftkv_probe=$(mktemp /tmp/raftkv.XXXXXX 2>/dev/null); then rm "$raftkv_probe"; else raftkv_node_flags=-Djava.io.tmpdir=.; fi
+
+# A check gets the heap of a start, but leaves the memory to the Redis beside it.
+if [ "${2:-}" = check ]; then
+    export raftkv_memory_rule="$outside_mib $heap_parts $all_parts"
+    raftkv_node_flags="${raftkv_node_flags:-} -XX:-AlwaysPreTouch"
+fi
+
 # The first JVM takes time, so it runs only if the arguments can name maxmemory or daemonize.
 case "$* " in
     node\ [!-]* | *\ -\ * | *[Mm][Aa][Xx][Mm][Ee][Mm]* | *[Ii][Nn][Cc][Ll][Uu][Dd][Ee]* | *[Dd][Aa][Ee][Mm][Oo][Nn]*) read_settings "$@" ;;

@@ -70,6 +70,15 @@ public final class Inspection implements Visitor {
         return inspection.keyCount();
     }
 
+    /** Like {@link #check(Source, TransferListener)}, with the limits of a server, and with a trial of the scripts. */
+    public static void check(Source source, Capacity capacity, Visitor next, TransferListener listener)
+            throws IOException {
+        Inspection inspection = new Inspection(capacity, next);
+        inspection.read(source, Transfer.Change.NONE, listener);
+        inspection.refuse(source);
+        Transfer.tryScripts(inspection, capacity, List.of());
+    }
+
     /** A value whose bytes make no sense. */
     static final class Damaged extends IOException {
         private static final long serialVersionUID = 1L;

@@ -121,6 +121,10 @@ public final class Transfer implements AutoCloseable {
      * @param present the libraries of the cluster
      */
     public void tryScripts(Collection<byte[]> present) throws IOException {
+        tryScripts(inspection, capacity, present);
+    }
+
+    static void tryScripts(Inspection inspection, Capacity capacity, Collection<byte[]> present) throws IOException {
         ScriptTrial trial = new ScriptTrial(Math.min(capacity.level(), FeatureLevel.NEWEST));
         for (byte[] library :
                 Stream.concat(present.stream(), inspection.libraries().stream()).toList()) {

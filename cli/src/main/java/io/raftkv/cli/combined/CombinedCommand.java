@@ -2,6 +2,7 @@ package io.raftkv.cli.combined;
 
 import io.raftkv.admin.BuildInfo;
 import io.raftkv.cli.certs.CertificateFolder;
+import io.raftkv.cli.conf.Directive;
 import io.raftkv.cli.console.Console;
 import io.raftkv.cli.console.ExitCode;
 import io.raftkv.cli.node.Logging;
@@ -26,6 +27,7 @@ import picocli.CommandLine.Command;
         name = "node",
         customSynopsis = {
             "raftkv node [FILE] [OPTION...]",
+            "       raftkv node check [FILE] [OPTION...]",
             "       raftkv node init [FILE] [OPTION...]",
             "       raftkv node key KEY-FILE [FILE] [OPTION...]"
         },
@@ -34,6 +36,7 @@ import picocli.CommandLine.Command;
                     + " 127.0.0.1:6379, and keeps its data in ./raftkv-data.",
             "FILE is a redis.conf, or - for standard input, and each option is one more line of it. All settings of raftkv server count too, such as maxmemory,"
                     + " tls-cert-file, zone, admin and insecure.",
+            "check says what a start with these arguments would refuse, and how much memory the data of Redis need. It changes nothing.",
             "init lets a node that other hosts can reach found a cluster alone, at its next start.",
             "key writes the file that a node needs to join: with the keys of the node in the data folder, or with new ones."
         },
@@ -48,7 +51,7 @@ import picocli.CommandLine.Command;
 public final class CombinedCommand implements Callable<Integer> {
     private static final Set<String> HELP = Set.of("-h", "--help");
 
-    /** The first arguments that start no node. */
+    /** The first arguments that need nothing from the start script. */
     private static final Set<String> OTHER_TASKS = Set.of("init", "key", "heap", "-v", "--version");
 
     private final Console console;
@@ -83,6 +86,7 @@ public final class CombinedCommand implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         return switch (arguments.isEmpty() ? "" : arguments.get(0)) {
+            case "check" -> new StartCheck(console).run(directives(1));
             case "init" -> init(settings(1));
             case "key" -> writeKeyFile();
             case "heap" -> printHeap();
@@ -93,7 +97,11 @@ public final class CombinedCommand implements Callable<Integer> {
     }
 
     private NodeSettings settings(int first) throws IOException {
-        return new NodeSettings(new Launch(console).directives(arguments.subList(first, arguments.size())));
+        return new NodeSettings(directives(first));
+    }
+
+    private List<Directive> directives(int first) throws IOException {
+        return new Launch(console).directives(arguments.subList(first, arguments.size()));
     }
 
     private int run(NodeSettings settings) throws Exception {
@@ -106,6 +114,7 @@ public final class CombinedCommand implements Callable<Integer> {
             plan.requireFreePorts();
             new CopyCheck(plan, folder).run(log::message);
             settings.warnings().forEach(log::message);
+            ImageWarnings.of(settings, console).forEach(log::message);
             MachineLimits.warnOfMemory(plan.server());
             prepareFounding(plan, folder);
             NodePlan withData = new FirstImport(settings, folder, log).runIfDue(plan);
@@ -137,7 +146,7 @@ public final class CombinedCommand implements Callable<Integer> {
         }
     }
 
-    private static String levelOf(String ofRedis) {
+    static String levelOf(String ofRedis) {
         return switch (ofRedis.toLowerCase(Locale.ROOT)) {
             case "debug" -> "DEBUG";
             case "verbose" -> "INFO";
@@ -212,7 +221,10 @@ public final class CombinedCommand implements Callable<Integer> {
     }
 
     private int printVariables(List<String> ofNode) throws IOException {
-        if (ofNode.isEmpty() || !OTHER_TASKS.contains(ofNode.get(0))) {
+        String task = ofNode.isEmpty() ? "" : ofNode.get(0);
+        if (task.equals("check")) {
+            new Launch(console).printVariablesOfCheck(ofNode.subList(1, ofNode.size()));
+        } else if (!OTHER_TASKS.contains(task)) {
             new Launch(console).printVariables(ofNode);
         }
         return ExitCode.OK;

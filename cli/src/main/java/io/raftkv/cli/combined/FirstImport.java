@@ -1,7 +1,6 @@
 package io.raftkv.cli.combined;
 
 import io.raftkv.cli.console.Console;
-import io.raftkv.config.StorageEngine;
 import io.raftkv.kvclient.KvClient;
 import io.raftkv.protocol.ShardRouting;
 import io.raftkv.transfer.Capacity;
@@ -58,10 +57,6 @@ record FirstImport(NodeSettings settings, NodeFolder folder, Console console) {
             1_000,
             "timeout",
             0);
-    /** A cache evicts from this part of {@code maxmemory} on. */
-    private static final double USABLE = 0.9;
-    /** The data take this part of a {@code maxmemory} that is raised for them. */
-    private static final double FILLED = 0.8;
 
     /** Imports the data of Redis, if any, and names the files that it has not imported. Returns the plan for this start. */
     NodePlan runIfDue(NodePlan plan) throws IOException, InterruptedException, ExecutionException {
@@ -177,10 +172,10 @@ record FirstImport(NodeSettings settings, NodeFolder folder, Console console) {
     private NodePlan withRoomFor(long usedBytes, NodePlan plan) {
         long heapBytes = Runtime.getRuntime().maxMemory();
         long limit = plan.server().maxMemory().of(heapBytes);
-        if (usedBytes <= limit * USABLE || plan.server().engine() == StorageEngine.ROCKSDB) {
+        if (MachineLimits.hasRoomFor(usedBytes, plan.server())) {
             return plan;
         }
-        long neededMb = ((long) (usedBytes / FILLED) >> 20) + 1;
+        long neededMb = MachineLimits.maxmemoryMibFor(usedBytes);
         long granted = Math.max(limit, Math.min(neededMb << 20, heapBytes / 100 * HEAP_PERCENT));
         console.err()
                 .println("these data need maxmemory " + neededMb + "mb here, and the configuration has " + (limit >> 20)

@@ -54,6 +54,18 @@ record Launch(Console console) {
         if (process.isDaemon()) {
             console.out().println("raftkv_daemon_output=" + Objects.toString(process.logFile(), "/dev/null"));
         }
+        passOn(directives);
+    }
+
+    /** The same for {@link StartCheck}, which gets the heap of a start, and reports the wrong directives itself. */
+    void printVariablesOfCheck(List<String> arguments) throws IOException {
+        List<Directive> directives = ConfArguments.read(arguments);
+        long heapBytes = StartCheck.withoutRefused(directives, MachineLimits::neededHeapBytes, refused -> {});
+        console.out().println("raftkv_needed_mib=" + (heapBytes >> 20));
+        passOn(directives);
+    }
+
+    private void passOn(List<Directive> directives) throws IOException {
         String text = encode(directives);
         if (text.length() > MAX_CHARS) {
             throw new IllegalArgumentException("the configuration is too large; move its users to an aclfile");

@@ -2,6 +2,7 @@ package io.raftkv.cli.combined;
 
 import io.raftkv.config.MemoryLimit;
 import io.raftkv.config.ServerConfig;
+import io.raftkv.config.StorageEngine;
 import io.raftkv.ledger.Ledger;
 import io.raftkv.net.OpenFiles;
 import org.slf4j.Logger;
@@ -18,6 +19,11 @@ final class MachineLimits {
     /** The default of {@code maxmemory}. The rest of the heap is needed to serve. */
     private static final int DATA_PERCENT = 70;
 
+    /** A cache evicts from this part of {@code maxmemory} on. */
+    private static final double USABLE = 0.9;
+    /** The data take this part of a {@code maxmemory} that is raised for them. */
+    private static final double FILLED = 0.8;
+
     /** The start script sets this property if it has chosen the heap, and the machine is too small. */
     private static final String MISSING = "raftkv.missing.mib";
 
@@ -25,8 +31,24 @@ final class MachineLimits {
 
     /** Returns the heap that {@code maxmemory} needs, or 0. */
     static long neededHeapBytes(NodeSettings settings) {
-        long bytes = settings.server().get("maxmemory", MemoryLimit.class).bytes() / DATA_PERCENT * 100;
+        return heapBytesFor(
+                settings.server().get("maxmemory", MemoryLimit.class).bytes());
+    }
+
+    static long heapBytesFor(long maxmemoryBytes) {
+        long bytes = maxmemoryBytes / DATA_PERCENT * 100;
         return bytes == 0 ? 0 : bytes + NodeCoordinator.bytesOf(bytes) + Ledger.LEAST_HEAP_BYTES / 2;
+    }
+
+    /** Returns whether a server keeps data with this {@code used_memory}, and still accepts writes. */
+    static boolean hasRoomFor(long usedBytes, ServerConfig server) {
+        return server.engine() == StorageEngine.ROCKSDB
+                || usedBytes <= server.maxMemory().of(Runtime.getRuntime().maxMemory()) * USABLE;
+    }
+
+    /** Returns the {@code maxmemory} for data with this {@code used_memory}. */
+    static long maxmemoryMibFor(long usedBytes) {
+        return ((long) (usedBytes / FILLED) >> 20) + 1;
     }
 
     /** Logs it if {@code maxmemory} cannot have its full effect. */

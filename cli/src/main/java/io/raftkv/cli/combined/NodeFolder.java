@@ -102,6 +102,21 @@ final class NodeFolder implements AutoCloseable {
         }
     }
 
+    /** Opens the empty folder {@code scratch} with the state and the keys of another one, which is only read and may be missing. */
+    static NodeFolder openLike(Path original, Path scratch) throws IOException {
+        if (Files.exists(original)) {
+            requireOwn(original);
+        }
+        for (Path part : List.of(original.resolve(STATE), original.resolve("keys"))) {
+            try (Stream<Path> files = Files.exists(part) ? Files.walk(part) : Stream.empty()) {
+                for (Path file : files.toList()) {
+                    Files.copy(file, scratch.resolve(original.relativize(file)));
+                }
+            }
+        }
+        return open(scratch);
+    }
+
     /** A command holds the lock for a moment when it searches for a node. A node that closes has emptied the file. */
     private static boolean acquire(FileChannel lock) throws IOException {
         Poll forCommand = new Poll(LOCK_PAUSE, Duration.ofMillis(500));

@@ -14,7 +14,7 @@ enum NodeOption {
     UNIXSOCKETGROUP("NAME", "Its group. Default: that of a new file."),
     PROTECTED_MODE(
             "yes|no",
-            "Whether clients on other hosts are refused while the default user has no password. Default: yes."),
+            "Whether clients on other hosts are refused while the default user has no password. Default: $RAFTKV_PROTECTED_MODE, else yes."),
     REQUIREPASS(
             "PASSWORD",
             "The password of the default user. Other users of this machine can see options: prefer the file, or requirepass-file."),

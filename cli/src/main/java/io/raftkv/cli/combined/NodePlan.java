@@ -5,6 +5,7 @@ import io.raftkv.cli.conf.Directive;
 import io.raftkv.cli.console.Console;
 import io.raftkv.client.ClientAccess;
 import io.raftkv.config.ConfigBuilder;
+import io.raftkv.config.ConfigException;
 import io.raftkv.config.CoordinatorConfig;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.MemoryLimit;
@@ -69,7 +70,9 @@ record NodePlan(
                 // A random password locks the default user until the cluster has the rules of that user.
                 .set("requirepass", users.definesDefault() ? randomPassword() : password);
         leaveRoomForCoordinator(server);
-        allowOtherHosts(settings, founding, users, server);
+        if (!PlainPorts.isProtected(settings, console)) {
+            allowOtherHosts(settings, founding, users, server);
+        }
 
         NodeKeys keys = keys(settings, folder, founding, users);
         if (keys != null) {
@@ -175,13 +178,14 @@ record NodePlan(
     /** In Redis, {@code bind} may be all that protects a server without protected mode. It does not cover the other ports of a node. */
     private static void allowOtherHosts(
             NodeSettings settings, Founding founding, FileUsers users, ConfigBuilder<ServerConfig> server) {
-        if (settings.isYes(NodeOption.PROTECTED_MODE, true) || settings.isYes("insecure")) {
+        if (settings.isYes("insecure")) {
             return;
         } else if (!founding.isOnLoopback() && !users.protectsDefault()) {
+            String what = "would open all data at " + founding.address()
+                    + ", whatever bind is; set requirepass, or in a trusted network add --insecure";
             throw settings.find(NodeOption.PROTECTED_MODE)
-                    .orElseThrow()
-                    .wrong("would open all data at " + founding.address()
-                            + ", whatever bind is; set requirepass, or in a trusted network add --insecure");
+                    .map(line -> line.wrong(what))
+                    .orElseGet(() -> new ConfigException(PlainPorts.PROTECTED_VARIABLE, what));
         }
         server.set("insecure", !users.protectsDefault());
     }

@@ -3,6 +3,7 @@ package io.raftkv.cli.combined;
 import io.netty.util.NetUtil;
 import io.raftkv.cli.conf.Directive;
 import io.raftkv.cli.console.Console;
+import io.raftkv.config.ConfigException;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.NodeAddress;
 import io.raftkv.kvserver.KvServer;
@@ -38,6 +39,9 @@ record PlainPorts(
     /** The environment variable with the default of {@code bind}. */
     static final String VARIABLE = "RAFTKV_BIND";
 
+    /** The one with the default of {@code protected-mode}. */
+    static final String PROTECTED_VARIABLE = "RAFTKV_PROTECTED_MODE";
+
     PlainPorts(List<InetAddress> hosts, int port, int tlsPort) {
         this(hosts, port, tlsPort, null);
     }
@@ -45,6 +49,15 @@ record PlainPorts(
     /** Returns whether the permissions of the Unix socket may be all that protects the data. No port may admit other users then. */
     static boolean hasOnlySocket(NodeSettings settings) {
         return settings.port() == 0 && settings.tlsPort() == 0 && settings.path(NodeOption.UNIXSOCKET) != null;
+    }
+
+    /** Returns whether clients on other hosts are refused while the default user has no password. */
+    static boolean isProtected(NodeSettings settings, Console console) {
+        String standard = Objects.requireNonNullElse(console.environment().apply(PROTECTED_VARIABLE), "");
+        if (!standard.matches("(?i)|yes|no|true|false")) {
+            throw new ConfigException(PROTECTED_VARIABLE, "'" + standard + "' is unknown; allowed: yes or no");
+        }
+        return settings.isYes(NodeOption.PROTECTED_MODE, !standard.matches("(?i)no|false"));
     }
 
     static PlainPorts of(NodeSettings settings, NodeAddress node, Console console) {

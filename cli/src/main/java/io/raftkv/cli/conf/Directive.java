@@ -90,6 +90,13 @@ public record Directive(
         return file == null ? fault.as("--" + name) : fault.as(name).at(file, line);
     }
 
+    /** Returns whether a fault has the place of this directive. */
+    public boolean isPlaceOf(ConfigException fault) {
+        return file == null
+                ? fault.file() == null && place().equals(fault.key())
+                : file.toString().equals(fault.file()) && line == fault.line();
+    }
+
     /** Shows no values, because they may be passwords. */
     @Override
     public String toString() {

@@ -45,7 +45,7 @@ public final class UserGate implements Authenticator {
     private static final String DENIED =
             "DENIED clients on other hosts have no rights here, because the default user has no password. Set one with requirepass,"
                     + " or on this host with ACL SETUSER default; log in as another user; or, in a trusted network, start all"
-                    + " servers with --insecure";
+                    + " servers with --insecure, or a single node with RAFTKV_PROTECTED_MODE=no";
     private static final String WRONG_PASSWORD = "WRONGPASS invalid username-password pair or user is disabled.";
 
     private final AccessControl control;

@@ -112,7 +112,7 @@ final class AppendOnlyImport {
     }
 
     /** Returns the offset behind the last complete command or transaction. */
-    private static long read(SavedFiles.Commands commands, Feed.Writes writes) throws IOException {
+    static long read(SavedFiles.Commands commands, Feed.Writes writes) throws IOException {
         long complete = commands.from();
         try (InputStream in = new BufferedInputStream(Files.newInputStream(commands.file()), 1 << 16)) {
             in.skipNBytes(commands.from());

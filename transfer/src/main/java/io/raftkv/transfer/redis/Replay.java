@@ -84,7 +84,8 @@ final class Replay {
         }
     }
 
-    private @Nullable String problemOf(StreamCommand command) {
+    /** Returns why no target with these limits can execute a write, or null. */
+    static @Nullable String problemOf(StreamCommand command, Capacity capacity) {
         CommandSpec spec = command.spec();
         List<Integer> others = command.otherDatabases();
         if (spec == null || spec.group().equals("scripting")) {
@@ -99,9 +100,18 @@ final class Replay {
         List<byte[]> keys = command.keys();
         if (keys.stream().anyMatch(key -> key.length > capacity.maxKeyBytes())) {
             return "has a key that is longer than " + capacity.maxKeyBytes() + " bytes (maxKeyBytes)";
-        } else if (keys.stream().anyMatch(OwnKeys::contain)) {
-            return "uses a key that the import needs for itself";
-        } else if (keys.isEmpty() && !isOnlySource) {
+        }
+        return keys.stream().anyMatch(OwnKeys::contain) ? "uses a key that the import needs for itself" : null;
+    }
+
+    private @Nullable String problemOf(StreamCommand command) {
+        String problem = problemOf(command, capacity);
+        if (problem != null) {
+            return problem;
+        }
+        List<byte[]> keys = command.keys();
+        List<Integer> others = command.otherDatabases();
+        if (keys.isEmpty() && !isOnlySource) {
             return "concerns only the keys of this node. Delete the folder of the import, and start again with --replace";
         } else if (!target.hasDatabases()
                 && (keys.isEmpty() || !others.isEmpty() || !isOnlySource && command.database() != 0)) {
