@@ -15,6 +15,8 @@
     <!-- Java with the modules that RaftKV needs comes from this JDK. -->
     <image.jdk>${java.home}</image.jdk>
     <image.architecture>amd64</image.architecture>
+    <!-- Whether the image gets a class archive. That needs bubblewrap. -->
+    <image.classes>yes</image.classes>
     <!-- The tests of the manual build a package of their own. -->
     <deb.folder>${project.build.directory}</deb.folder>
     <deb.compression>gzip</deb.compression>
@@ -136,6 +138,19 @@
               </arguments>
             </configuration>
           </execution>
+          <execution>
+            <id>image-classes</id>
+            <phase>prepare-package</phase>
+            <goals><goal>exec</goal></goals>
+            <configuration>
+              <executable>${project.basedir}/image/make-classes</executable>
+              <arguments>
+                <argument>${project.build.directory}/image-root</argument>
+                <argument>${project.build.directory}/image-classes</argument>
+                <argument>${image.classes}</argument>
+              </arguments>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
       <plugin>
@@ -147,6 +162,49 @@
             <id>image</id>
             <phase>package</phase>
             <goals><goal>buildTar</goal></goals>
+            <configuration>
+              <to><image>raftkv:${project.version}</image></to>
+              <outputPaths><tar>${project.build.directory}/raftkv-${project.version}-image.tar</tar></outputPaths>
+              <container>
+                <entrypoint>/opt/raftkv/bin/raftkv</entrypoint>
+                <args><arg>node</arg></args>
+                <environment>
+                  <PATH>/opt/raftkv/bin:/opt/java/bin:/bin</PATH>
+                  <JAVA_HOME>/opt/java</JAVA_HOME>
+                  <!-- A published port does not reach loopback. Clients on other hosts still need a password. -->
+                  <RAFTKV_BIND>*</RAFTKV_BIND>
+                  <!-- The volume of the other tag: see the class ImageWarnings. -->
+                  <raftkv_other_volume>/data</raftkv_other_volume>
+                </environment>
+                <workingDirectory>/var/lib/raftkv</workingDirectory>
+                <user>10001:10001</user>
+                <volumes><volume>/var/lib/raftkv</volume></volumes>
+                <ports><port>6379</port><port>7001</port><port>50000</port></ports>
+              </container>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- The same layers, with the habits of Redis's image. -->
+            <id>image-for-redis</id>
+            <phase>package</phase>
+            <goals><goal>buildTar</goal></goals>
+            <configuration>
+              <to><image>raftkv:${project.version}-redis</image></to>
+              <outputPaths><tar>${project.build.directory}/raftkv-${project.version}-redis-image.tar</tar></outputPaths>
+              <container>
+                <entrypoint>/usr/local/bin/docker-entrypoint.sh</entrypoint>
+                <args><arg>redis-server</arg></args>
+                <environment>
+                  <PATH>/usr/local/bin:/opt/raftkv/bin:/opt/java/bin:/bin</PATH>
+                  <JAVA_HOME>/opt/java</JAVA_HOME>
+                  <RAFTKV_BIND>*</RAFTKV_BIND>
+                  <raftkv_other_volume>/var/lib/raftkv</raftkv_other_volume>
+                </environment>
+                <workingDirectory>/data</workingDirectory>
+                <volumes><volume>/data</volume></volumes>
+                <ports><port>6379</port></ports>
+              </container>
+            </configuration>
           </execution>
         </executions>
         <configuration>
@@ -154,12 +212,11 @@
             <image>scratch</image>
             <platforms><platform><os>linux</os><architecture>${image.architecture}</architecture></platform></platforms>
           </from>
-          <to><image>raftkv:${project.version}</image></to>
-          <outputPaths><tar>${project.build.directory}/raftkv-${project.version}-image.tar</tar></outputPaths>
           <extraDirectories>
             <paths>
               <path><from>${project.build.directory}/image-root</from></path>
               <path><from>${project.basedir}/../cli/target/lib</from><into>/opt/raftkv/lib</into><includes><include>*.jar</include></includes></path>
+              <path><from>${project.build.directory}/image-classes</from><into>/opt/raftkv</into></path>
               <path><from>${project.basedir}/../bin</from><into>/opt/raftkv/bin</into></path>
               <path><from>${project.basedir}/../docs</from><into>/opt/raftkv/docs</into></path>
               <path><from>${project.basedir}/../config</from><into>/opt/raftkv/config</into></path>
@@ -170,24 +227,13 @@
               <permission><file>/opt/java/bin/*</file><mode>755</mode></permission>
               <permission><file>/opt/java/lib/jspawnhelper</file><mode>755</mode></permission>
               <permission><file>/opt/raftkv/bin/**</file><mode>755</mode></permission>
+              <permission><file>/usr/bin/*</file><mode>755</mode></permission>
+              <permission><file>/usr/local/bin/*</file><mode>755</mode></permission>
+              <permission><file>/data</file><mode>777</mode></permission>
               <permission><file>/tmp</file><mode>777</mode></permission>
               <permission><file>/var/lib/raftkv</file><mode>777</mode></permission>
             </permissions>
           </extraDirectories>
-          <container>
-            <entrypoint>/opt/raftkv/bin/raftkv</entrypoint>
-            <args><arg>node</arg></args>
-            <environment>
-              <PATH>/opt/raftkv/bin:/opt/java/bin:/bin</PATH>
-              <JAVA_HOME>/opt/java</JAVA_HOME>
-              <!-- A published port does not reach loopback. Clients on other hosts still need a password. -->
-              <RAFTKV_BIND>*</RAFTKV_BIND>
-            </environment>
-            <workingDirectory>/var/lib/raftkv</workingDirectory>
-            <user>10001:10001</user>
-            <volumes><volume>/var/lib/raftkv</volume></volumes>
-            <ports><port>6379</port><port>7001</port><port>50000</port></ports>
-          </container>
         </configuration>
       </plugin>
       <plugin>
