@@ -46,7 +46,8 @@ class ReferencePageTest {
                 CtlModel.commands(console).forEach(command -> section("###", "raftkv ctl " + command.name(), command));
             }
         }
-        GeneratedPage.check("docs/reference/cli.md", page.toString());
+        // The links in the texts of settings start from the folder config.
+        GeneratedPage.check("docs/reference/cli.md", page.toString().replace("](../docs/", "](../"));
     }
 
     private void section(String level, String path, CommandSpec command) {
