@@ -118,6 +118,9 @@ public final class KvServer implements AutoCloseable {
     /** The process of {@code raftkv node} around a server. The coordinator places such a server, and its plain port opens by {@link #listenPlain}. */
     @Internal
     public interface InNode {
+        /** Returns whether the node has opened its ports for Redis clients. Threads: any. */
+        boolean isListening();
+
         /** Returns further pages for the port for operators. */
         Map<String, Page> pages(ProcessSecurity security, EventLoopGroup loops);
 
@@ -246,7 +249,8 @@ public final class KvServer implements AutoCloseable {
         shutdown = handler.shutdown();
         HostPort operators = config.admin().listen();
         if (operators != null) { // First, because it takes a while to open many shards.
-            Map<String, Page> all = new HashMap<>(pages.byPath(loops, PageGate.of(security)));
+            Map<String, Page> all = new HashMap<>(
+                    pages.byPath(loops, PageGate.of(security), () -> inNode == null || inNode.isListening()));
             all.putAll(inNode == null ? Map.of() : inNode.pages(security, loops));
             admin = AdminServer.start(operators.host(), operators.port(), all, WrongPort.advice(config));
         }

@@ -134,6 +134,11 @@ final class RunningNode implements KvServer.InNode, AutoCloseable {
     }
 
     @Override
+    public boolean isListening() {
+        return listening.isDone();
+    }
+
+    @Override
     public NodeConfiguration configuration() {
         return lines;
     }

@@ -2,6 +2,7 @@ package io.raftkv.kvserver.admin;
 
 import io.netty.channel.EventLoopGroup;
 import io.raftkv.admin.CertificateMetrics;
+import io.raftkv.admin.Health;
 import io.raftkv.admin.HealthPage;
 import io.raftkv.admin.LedgerMetrics;
 import io.raftkv.admin.LoopCheck;
@@ -20,6 +21,8 @@ import io.raftkv.protocol.KvCommands;
 import io.raftkv.raft.RaftCounters;
 import io.raftkv.raft.driver.RaftNode;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -54,21 +57,38 @@ public final class ServerPages {
         this.sentinel = handler.sentinel();
     }
 
-    /** Returns the pages by their paths. */
-    public Map<String, Page> byPath(EventLoopGroup loops, PageGate gate) {
+    /**
+     * Returns the pages by their paths.
+     *
+     * @param isListening whether the ports for clients are open
+     */
+    public Map<String, Page> byPath(EventLoopGroup loops, PageGate gate, BooleanSupplier isListening) {
         Readiness readiness = new Readiness(table);
         return Map.of(
                 "/livez",
                 new HealthPage(new LoopCheck(loops)::check),
                 "/readyz",
-                new HealthPage(readiness::check),
+                readyPage(isListening, readiness::check),
                 "/readyz/server",
-                new HealthPage(readiness::checkOwn),
+                readyPage(isListening, readiness::checkOwn),
                 "/readyz/plain",
-                new HealthPage(health -> health.check(
-                        "plain port", sentinel.reachesLeader(), "is off, or reaches no leader of the databases")),
+                readyPage(
+                        isListening,
+                        health -> health.check(
+                                "plain port",
+                                sentinel.reachesLeader(),
+                                "is off, or reaches no leader of the databases")),
                 "/metrics",
                 gate.guard(KvCommands.get("rkv.metrics"), metrics));
+    }
+
+    private static Page readyPage(BooleanSupplier isListening, Consumer<Health> checks) {
+        return new HealthPage(health -> {
+            if (!isListening.getAsBoolean()) {
+                health.problem("ports", "those for Redis clients are not open yet");
+            }
+            checks.accept(health);
+        });
     }
 
     /** Returns the metrics in the text format of Prometheus. Threads: any. */
