@@ -274,7 +274,7 @@ final class PlainBatch {
         }
     }
 
-    /** A client that has gone needs no room. It would not learn that one write is missing among the others. */
+    /** If the client has left, the write runs without room for its reply. Otherwise the pipeline would skip this write and run later ones. */
     private void withoutRoom(RespValue error) {
         if (replies.get(ended).connection().isClosing()) {
             next();

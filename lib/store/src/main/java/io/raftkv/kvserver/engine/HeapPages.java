@@ -10,8 +10,8 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <ul>
  *   <li>All bytes of these pages were written before the freeze, and the freeze happens before the hand-over to the reader.
- *   <li>Nobody writes to these bytes until the state is closed or has passed the page, and the last read happens before that. Other slots of the same array
- *       may change meanwhile: Java never mixes up neighbouring bytes.
+ *   <li>Nobody writes to a page until the state is closed or has passed the page. The last read of the page happens before both events.
+ *       Other slots of the same array may change meanwhile: Java never mixes up neighbouring bytes.
  *   <li>The array of a slab stays at its number while one of its slots is in use. {@link Slabs} publishes a larger table of arrays only
  *       when the table is complete. So each table that the reader can see contains these arrays.
  * </ul>

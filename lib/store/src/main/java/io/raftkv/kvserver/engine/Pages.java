@@ -76,10 +76,8 @@ abstract class Pages {
     /** Returns the generation in which a page was written. */
     abstract long generationOf(long place);
 
-    /** Moves a page to a later generation. Only pages that {@linkplain #areInMemory are in memory} are moved. */
-    void setGeneration(long place, long generation) {
-        throw new UnsupportedOperationException();
-    }
+    /** Moves a page to a later generation. A page on a disk keeps its generation, so a frozen state holds that page until the state closes. */
+    void setGeneration(long place, long generation) {}
 
     /** Ends the present generation and returns it. */
     abstract long endGeneration();
