@@ -67,8 +67,8 @@ final class PlainBatch {
     private int narrowUntil;
     private Runnable done = () -> {};
 
-    /** Whether these are the commands of one shard, which {@link #divide} has taken from a batch. */
-    private final boolean isPart;
+    /** The batch from which {@link #divide} has taken these commands of one shard, or null. */
+    private final @Nullable PlainBatch whole;
 
     /** The number of parts that have not ended. */
     private int openParts;
@@ -79,7 +79,7 @@ final class PlainBatch {
         this.shared = shared;
         this.sender = sender;
         this.shard = sender.shards().of(first.database());
-        this.isPart = false;
+        this.whole = null;
         append(first, first.requestBytes(), number, sender.reply());
     }
 
@@ -89,7 +89,8 @@ final class PlainBatch {
         this.shared = whole.shared;
         this.sender = whole.sender;
         this.shard = whole.shard;
-        this.isPart = true;
+        this.whole = whole;
+        this.repliedBytes = whole.repliedBytes;
     }
 
     /** Adds a command if it fits. A command of another kind in between must not be overtaken. */
@@ -139,7 +140,7 @@ final class PlainBatch {
 
     void start(Runnable whenDone) {
         done = whenDone;
-        next();
+        nextWithRoom();
     }
 
     private void next() {
@@ -150,7 +151,7 @@ final class PlainBatch {
             return;
         }
         boolean isShared = shared.contains(first.database());
-        if (isShared && !isPart && ended + 1 < commands.size()) {
+        if (isShared && whole == null && ended + 1 < commands.size()) {
             int[] shards = keys.shardsOfParts(commands.subList(ended, commands.size()));
             if (shards.length > 1) {
                 divide(shards);
@@ -250,6 +251,9 @@ final class PlainBatch {
             for (int i = 0; i < count; i++) {
                 replies.get(ended++).send(result);
             }
+        }
+        if (whole != null) {
+            whole.repliedBytes += result.heapBytes();
         }
         if (ended < commands.size()) {
             repliedBytes += result.heapBytes();

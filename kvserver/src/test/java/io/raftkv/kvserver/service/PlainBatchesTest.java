@@ -42,16 +42,30 @@ class PlainBatchesTest {
         try (FakeServer server = new FakeServer(1, new Limits(1024, 2 << 20));
                 RawClient client = new RawClient("RaftKV", server.plainPort(), 2)) {
             if (isShared) {
-                assertThat(server.call("RKV.SHARE", "0", "SHARE")
-                                .asList()
-                                .get(1)
-                                .asText())
-                        .isEqualTo("shared");
+                share(server);
             }
             RespClient other = server.plainClient();
             client.receive(sendWithoutReading(client, withValue, other));
             assertThat(executed(other)).isEqualTo(COUNTS);
         }
+    }
+
+    @Test
+    void thePartsOfADividedPipelineWaitTogether() throws Exception {
+        try (FakeServer server = new FakeServer(2, new Limits(1024, 2 << 20));
+                RawClient client = new RawClient("RaftKV", server.plainPort(), 2)) {
+            share(server);
+            assertThat(server.call("CONFIG", "SET", "shared-pipeline-order", "key")).isEqualTo(RespValue.ok());
+            RespClient other = server.plainClient();
+
+            client.receive(sendWithoutReading(client, "SET {large}2 1;GET large;MGET a b c d;GET a", other));
+
+            assertThat(executed(other)).isEqualTo(COUNTS);
+        }
+    }
+
+    private static void share(FakeServer server) throws Exception {
+        assertThat(server.call("RKV.SHARE", "0", "SHARE").asList().get(1).asText()).isEqualTo("shared");
     }
 
     @Test
@@ -79,7 +93,7 @@ class PlainBatchesTest {
         }
         commands.add(command("SET", "last", "1"));
         client.send(commands);
-        for (int i = 0; i < COUNTS; i++) {
+        for (int i = 0; i < commands.size(); i++) {
             assertThat(executed(other)).isLessThan(inSockets);
         }
         return commands.size();
