@@ -58,19 +58,12 @@ final class LongStrings {
         if (root == Pages.NONE || from >= to) {
             return;
         }
-        byte[] first = rowOf(from / PIECE_BYTES);
-        long rank = reader.rank(root, first, first.length);
-        long count = reader.count(root);
-        for (boolean same = false; rank < count; rank++) {
-            if (!same || !reader.move(1)) {
-                reader.at(root, rank);
-                same = true;
+        long last = (to - 1) / PIECE_BYTES;
+        for (long piece = from / PIECE_BYTES; piece <= last && reader.seek(root, rowOf(piece)); piece++) {
+            piece = reader.keyHead() >>> Integer.SIZE;
+            if (piece <= last) {
+                visitor.visit(piece, reader.array(), reader.valueAt(), reader.valueLength());
             }
-            long piece = reader.keyHead() >>> Integer.SIZE;
-            if (piece * PIECE_BYTES >= to) {
-                return;
-            }
-            visitor.visit(piece, reader.array(), reader.valueAt(), reader.valueLength());
         }
     }
 

@@ -17,6 +17,11 @@ final class TreeReader {
     private int page;
     private int index;
 
+    /** The page above the leaf and the index of the leaf in it, if the row was found by its rank. */
+    private long parent = Pages.NONE;
+
+    private int inParent;
+
     // The parts of the row.
     private int keyLength;
     private int keyRestAt;
@@ -51,17 +56,32 @@ final class TreeReader {
         if (root == Pages.NONE) {
             return false;
         }
-        enter(root);
-        while (Page.level(array, page) > 0) {
-            enter(Page.child(array, page, search.findChild(array, page)));
+        long place = root;
+        byte[] a = pages.array(place);
+        while (Page.level(a, Pages.offset(place)) > 0) {
+            place = Page.child(a, Pages.offset(place), search.findChild(a, Pages.offset(place)));
+            a = pages.array(place);
         }
+        enter(a, Pages.offset(place));
         return findInLeaf();
+    }
+
+    /** Goes to the first row whose key is not below {@code key}. Returns whether there is one. */
+    boolean seek(long root, byte[] key) {
+        if (find(root, key, key.length)) {
+            return true;
+        }
+        long rank = rank(root, key, key.length);
+        if (rank == count(root)) {
+            return false;
+        }
+        at(root, rank);
+        return true;
     }
 
     /** Finds a row of a single page by its key. Returns whether it exists. */
     boolean find(byte[] newArray, int newPage, byte[] key) {
-        array = newArray;
-        page = newPage;
+        enter(newArray, newPage);
         search.begin(key, key.length);
         return findInLeaf();
     }
@@ -111,6 +131,7 @@ final class TreeReader {
     /** Goes to the row with this rank, which must exist. */
     void at(long root, long rank) {
         long rest = rank;
+        long place = root;
         enter(root);
         while (Page.level(array, page) > 0) {
             int child = 0;
@@ -120,25 +141,42 @@ final class TreeReader {
                 rest -= count;
                 child++;
             }
-            enter(Page.child(array, page, child));
+            long above = place;
+            place = Page.child(array, page, child);
+            enterChild(above, child, place);
         }
         goTo((int) rest);
     }
 
     /** Goes to a row of a single page. */
     void at(byte[] newArray, int newPage, int newIndex) {
-        array = newArray;
-        page = newPage;
+        enter(newArray, newPage);
         goTo(newIndex);
     }
 
-    /** Goes to another row of the same leaf. Returns whether the leaf has this row. */
+    /** Goes to another row. Returns false, and stays, unless the row is in the same leaf, or is the nearest one of a known neighbour. */
     boolean move(int by) {
         int i = index + by;
         if (i < 0 || i >= Page.count(array, page)) {
-            return false;
+            return Math.abs(by) == 1 && moveToNeighbour(inParent + by);
         }
         goTo(i);
+        return true;
+    }
+
+    /** Saves the search by rank, which sums up the rows of all earlier leaves. */
+    private boolean moveToNeighbour(int child) {
+        if (parent == Pages.NONE) {
+            return false;
+        }
+        byte[] a = pages.array(parent);
+        int above = Pages.offset(parent);
+        if (child < 0 || child == Page.count(a, above) || Page.childCount(a, above, child) == 0) {
+            return false;
+        }
+        boolean isNext = child > inParent;
+        enterChild(parent, child, Page.child(a, above, child));
+        goTo(isNext ? 0 : Page.count(array, page) - 1);
         return true;
     }
 
@@ -158,8 +196,19 @@ final class TreeReader {
     }
 
     private void enter(long place) {
-        array = pages.array(place);
-        page = Pages.offset(place);
+        enter(pages.array(place), Pages.offset(place));
+    }
+
+    private void enter(byte[] newArray, int newPage) {
+        array = newArray;
+        page = newPage;
+        parent = Pages.NONE;
+    }
+
+    private void enterChild(long above, int child, long place) {
+        enter(place);
+        parent = above;
+        inParent = child;
     }
 
     /** Returns the array that contains the row. */
