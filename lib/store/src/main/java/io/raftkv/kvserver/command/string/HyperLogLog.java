@@ -5,6 +5,7 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.util.Arrays;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +58,17 @@ final class HyperLogLog {
     private static final long SEED = 0xadc83b19L;
     private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
     private static final byte[] ZEROS = new byte[REGISTERS];
+
+    private static final int MAX_WEIGHED_VALUE = 34;
+    private static final int ZEROS_AT = 48;
+
+    /**
+     * The weight of each pair of registers. Its high bits count zeros, and its low bits have 2<sup>-value</sup> as a fixed-point number. So a
+     * sum is exact, like that of {@link #estimate(int[])}. The weight is negative if a value is too high for this, which takes billions of elements.
+     */
+    private static final long[] WEIGHTS = IntStream.range(0, 1 << 2 * REGISTER_BITS)
+            .mapToLong(pair -> weight(pair & REGISTER_MASK) + weight(pair >>> REGISTER_BITS))
+            .toArray();
 
     private final byte[] registers = new byte[REGISTERS];
     private boolean isDense;
@@ -167,6 +179,15 @@ final class HyperLogLog {
         return (fours & 0xffffffL) | (fours >>> 32 << 24);
     }
 
+    /** Returns whether an element leaves bytes with the sparse encoding as they are. */
+    static boolean sparseCovers(byte[] bytes, byte[] element) throws CommandException {
+        long hash = hash(element);
+        int register = register(hash);
+        int[] present = {0};
+        forEachRun(bytes, (first, run, value) -> present[0] |= first <= register && register < first + run ? value : 0);
+        return present[0] >= value(hash);
+    }
+
     /** Receives neighbouring registers that have the same value. */
     @FunctionalInterface
     private interface RunVisitor {
@@ -271,7 +292,7 @@ final class HyperLogLog {
 
     /** Returns the estimated number of different elements. */
     long estimate() {
-        return estimate(countValues());
+        return estimateDense(dense());
     }
 
     /** Returns the estimate for bytes with the sparse encoding. Takes no time for registers that are 0. */
@@ -285,36 +306,55 @@ final class HyperLogLog {
         return estimate(counts);
     }
 
+    /** Returns the estimate for bytes with the dense encoding. Sums up two registers at a time, see {@link #WEIGHTS}. */
+    static long estimateDense(byte[] bytes) {
+        long sum = 0;
+        long any = 0;
+        for (int at = HEADER_BYTES - 2; at <= DENSE_BYTES - Long.BYTES; at += REGISTER_BITS) {
+            long eight = (long) LONGS.get(bytes, at);
+            long weight = weightAt(eight, 16) + weightAt(eight, 28) + weightAt(eight, 40) + weightAt(eight, 52);
+            sum += weight;
+            any |= weight;
+        }
+        if (any < 0) {
+            return estimate(countValues(bytes));
+        }
+        return estimate(sum >>> ZEROS_AT, Math.scalb((double) (sum & (1L << ZEROS_AT) - 1), -MAX_WEIGHED_VALUE));
+    }
+
+    private static long weightAt(long registers, int bit) {
+        return WEIGHTS[(int) (registers >>> bit) & WEIGHTS.length - 1];
+    }
+
+    private static long weight(int value) {
+        return value == 0 ? 1L << ZEROS_AT : value <= MAX_WEIGHED_VALUE ? 1L << MAX_WEIGHED_VALUE - value : -1L << 56;
+    }
+
+    /** Returns the number of registers with each value, in bytes with the dense encoding. */
+    private static int[] countValues(byte[] bytes) {
+        HyperLogLog all = new HyperLogLog();
+        all.mergeDense(bytes);
+        int[] counts = new int[REGISTER_MASK + 1];
+        for (byte value : all.registers) {
+            counts[value]++;
+        }
+        return counts;
+    }
+
     /** @param counts the number of registers with each value */
-    private static long estimate(int[] counts) {
+    static long estimate(int[] counts) {
         double all = REGISTERS;
         double sum = all * tau((all - counts[MAX_VALUE]) / all);
         for (int value = MAX_VALUE - 1; value > 0; value--) {
             sum = (sum + counts[value]) / 2;
         }
-        sum += all * sigma(counts[0] / all);
-        return Math.round(ALPHA * all * all / sum);
+        return estimate(counts[0], sum);
     }
 
-    /** Returns the number of registers with each value. */
-    private int[] countValues() {
-        // An increment waits for the previous one of its counter. So each byte of a word has counters of its own.
-        int[] ofBytes = new int[Long.BYTES << REGISTER_BITS];
-        int[] counts = new int[REGISTER_MASK + 1];
-        for (int at = 0; at < REGISTERS; at += Long.BYTES) {
-            long eight = (long) LONGS.get(registers, at);
-            if (eight == 0) {
-                counts[0] += Long.BYTES;
-                continue;
-            }
-            for (int i = 0; i < Long.BYTES; i++) {
-                ofBytes[i << REGISTER_BITS | (int) (eight >>> i * Byte.SIZE) & REGISTER_MASK]++;
-            }
-        }
-        for (int i = 0; i < ofBytes.length; i++) {
-            counts[i & REGISTER_MASK] += ofBytes[i];
-        }
-        return counts;
+    /** @param others the sum of 2<sup>-value</sup> over the registers that are not 0 */
+    private static long estimate(long zeros, double others) {
+        double all = REGISTERS;
+        return Math.round(ALPHA * all * all / (others + all * sigma(zeros / all)));
     }
 
     /** The function σ of the paper, which corrects the estimate for registers that are 0. */

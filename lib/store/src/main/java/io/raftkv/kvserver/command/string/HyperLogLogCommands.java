@@ -62,8 +62,10 @@ public final class HyperLogLogCommands {
         byte[] header = args.count() == 2 ? header(view, args.key(1)) : null;
         if (header != null && HyperLogLog.lastEstimate(header) >= 0) {
             return RespValue.integer(HyperLogLog.lastEstimate(header));
-        } else if (header != null && !HyperLogLog.isDense(header)) {
-            return RespValue.integer(HyperLogLog.estimateSparse(Objects.requireNonNull(read(view, args.key(1)))));
+        } else if (header != null) {
+            byte[] bytes = Objects.requireNonNull(read(view, args.key(1)));
+            return RespValue.integer(
+                    HyperLogLog.isDense(bytes) ? HyperLogLog.estimateDense(bytes) : HyperLogLog.estimateSparse(bytes));
         }
         HyperLogLog all = new HyperLogLog();
         for (int i = 1; i < args.count(); i++) {
@@ -85,8 +87,14 @@ public final class HyperLogLogCommands {
                 tx.write(key, last, new byte[] {(byte) (header[last] | 0x80)});
             }
         } else {
+            byte[] bytes = read(tx, key);
+            if (bytes != null && args.count() == 3 && HyperLogLog.sparseCovers(bytes, args.get(2))) {
+                return RespValue.integer(0);
+            }
             HyperLogLog all = new HyperLogLog();
-            merge(tx, key, all);
+            if (bytes != null) {
+                all.merge(bytes);
+            }
             for (int i = 2; i < args.count(); i++) {
                 hasChanged |= all.add(args.get(i));
             }
