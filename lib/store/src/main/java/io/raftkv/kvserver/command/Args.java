@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.command;
 
 import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.engine.View;
 import io.raftkv.protocol.Feature;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -16,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Args {
 
+    private static final Key[] NO_KEYS = {};
+
     private final byte[][] args;
     private final int level;
     private final long seed;
@@ -30,6 +33,11 @@ public final class Args {
     private @Nullable Key key;
 
     private int keyIndex;
+
+    /** The keys that {@link #keyOfMany} has announced last, and the index of the first one. */
+    private Key[] window = NO_KEYS;
+
+    private int windowAt;
 
     /**
      * @param args owned by this object from now on
@@ -136,6 +144,29 @@ public final class Args {
             keyIndex = index;
         }
         return known;
+    }
+
+    /**
+     * Like {@link #key(int)}, in a loop over the keys up to the last argument. The view searches the next keys at once.
+     *
+     * @param step the distance between two keys
+     */
+    public Key keyOfMany(View view, int index, int step) {
+        int inWindow = (index - windowAt) / step;
+        if (index >= windowAt && inWindow < window.length) {
+            return window[inWindow];
+        } else if (index + step >= args.length) {
+            return key(index);
+        }
+        windowAt = index;
+        window = new Key[Math.min(View.KEYS_AHEAD, (args.length - index + step - 1) / step)];
+        long[] positions = new long[window.length];
+        for (int i = 0; i < window.length; i++) {
+            window[i] = Key.of(args[index + i * step]);
+            positions[i] = window[i].position();
+        }
+        view.lookAhead(positions, positions.length);
+        return window[0];
     }
 
     /** Notes the key that the caller has made of an argument. */

@@ -176,7 +176,7 @@ public interface View {
     }
 
     /**
-     * Announces the keys of the next commands by their {@linkplain Key#position positions}, so that their memory is loaded together. It changes
+     * Announces the next keys by their {@linkplain Key#position positions}, so that their memory is loaded together. It changes
      * no result, and counts no steps.
      */
     default void lookAhead(long[] positions, int count) {}

@@ -49,7 +49,7 @@ public final class KeyCommands {
     private static RespValue exists(View view, Args args) {
         int count = 0;
         for (int i = 1; i < args.count(); i++) {
-            count += view.contains(args.key(i)) ? 1 : 0;
+            count += view.contains(args.keyOfMany(view, i, 1)) ? 1 : 0;
         }
         return RespValue.integer(count);
     }
@@ -57,8 +57,9 @@ public final class KeyCommands {
     private static RespValue touch(View view, Args args) {
         int count = 0;
         for (int i = 1; i < args.count(); i++) {
-            if (view.contains(args.key(i))) {
-                view.use(args.key(i));
+            Key key = args.keyOfMany(view, i, 1);
+            if (view.contains(key)) {
+                view.use(key);
                 count++;
             }
         }
@@ -73,7 +74,7 @@ public final class KeyCommands {
     private static RespValue del(Tx tx, Args args) {
         int count = 0;
         for (int i = 1; i < args.count(); i++) {
-            count += tx.remove(args.key(i)) ? 1 : 0;
+            count += tx.remove(args.keyOfMany(tx, i, 1)) ? 1 : 0;
         }
         return RespValue.integer(count);
     }

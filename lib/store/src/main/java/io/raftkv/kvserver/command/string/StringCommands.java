@@ -34,7 +34,7 @@ public final class StringCommands {
     public static List<Command> rows() {
         return List.of(
                 Command.readValues(1, "get", StringCommands::get),
-                Command.readValues(2, "mget", StringCommands::mget),
+                Command.read(2, "mget", StringCommands::mget).replyBytes(StringCommands::mgetBytes),
                 Command.read(3, "strlen", (view, args) -> RespValue.integer(view.length(args.key(1)))),
                 Command.read(4, "getrange", StringCommands::getrange).replyBytes(StringCommands::rangeBytes),
                 Command.read(5, "substr", StringCommands::getrange).replyBytes(StringCommands::rangeBytes),
@@ -80,10 +80,18 @@ public final class StringCommands {
         return value == null ? RespValue.nil() : RespValue.bulk(value);
     }
 
+    private static long mgetBytes(View view, Args args) {
+        long bytes = 0;
+        for (int i = 1; i < args.count(); i++) {
+            bytes += view.bytes(args.keyOfMany(view, i, 1));
+        }
+        return bytes;
+    }
+
     private static RespValue mget(View view, Args args) {
         List<RespValue> values = new ArrayList<>(args.count());
         for (int i = 1; i < args.count(); i++) {
-            Key key = args.key(i);
+            Key key = args.keyOfMany(view, i, 1);
             values.add(view.type(key) == Type.STRING ? bulkOrNil(view.get(key)) : RespValue.nil());
         }
         return RespValue.array(values);
@@ -266,7 +274,7 @@ public final class StringCommands {
     private static RespValue mset(Tx tx, Args args) throws CommandException {
         checkPairs(args, "mset");
         for (int i = 1; i < args.count(); i += 2) {
-            tx.set(args.key(i), args.get(i + 1));
+            tx.set(args.keyOfMany(tx, i, 2), args.get(i + 1));
         }
         return RespValue.ok();
     }
@@ -274,7 +282,7 @@ public final class StringCommands {
     private static RespValue msetnx(Tx tx, Args args) throws CommandException {
         checkPairs(args, "msetnx");
         for (int i = 1; i < args.count(); i += 2) {
-            if (tx.contains(args.key(i))) {
+            if (tx.contains(args.keyOfMany(tx, i, 2))) {
                 return RespValue.integer(0);
             }
         }
