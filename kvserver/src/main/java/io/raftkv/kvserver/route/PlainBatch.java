@@ -97,7 +97,8 @@ final class PlainBatch {
     boolean add(Queued command, @Nullable PlainCache cache, long number, Reply reply) {
         long more = command.requestBytes();
         boolean fits = cache == sender.cache()
-                && sender.shards().of(command.database()) == shard
+                && (command.database() == commands.get(0).database()
+                        || sender.shards().of(command.database()) == shard)
                 && last + 1 == number
                 && commands.size() < MAX_COMMANDS
                 && bytes + more <= MAX_BYTES;

@@ -55,7 +55,8 @@ class PlainBatchesTest {
         try (FakeServer server = new FakeServer(2, new Limits(1024, 2 << 20));
                 RawClient client = new RawClient("RaftKV", server.plainPort(), 2)) {
             share(server);
-            assertThat(server.call("CONFIG", "SET", "shared-pipeline-order", "key")).isEqualTo(RespValue.ok());
+            assertThat(server.call("CONFIG", "SET", "shared-pipeline-order", "key"))
+                    .isEqualTo(RespValue.ok());
             RespClient other = server.plainClient();
 
             client.receive(sendWithoutReading(client, "SET {large}2 1;GET large;MGET a b c d;GET a", other));
@@ -65,7 +66,8 @@ class PlainBatchesTest {
     }
 
     private static void share(FakeServer server) throws Exception {
-        assertThat(server.call("RKV.SHARE", "0", "SHARE").asList().get(1).asText()).isEqualTo("shared");
+        assertThat(server.call("RKV.SHARE", "0", "SHARE").asList().get(1).asText())
+                .isEqualTo("shared");
     }
 
     @Test

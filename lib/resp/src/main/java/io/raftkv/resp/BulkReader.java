@@ -48,11 +48,23 @@ final class BulkReader {
         if (filled < length || in.readableBytes() < 2) {
             return null;
         }
-        if (in.readShort() != HeaderReader.CRLF) {
-            throw new ProtocolError("expected CRLF after a bulk of " + length + " bytes");
-        }
+        readEnd(in, length);
         byte[] complete = bytes;
         bytes = EMPTY; // The caller owns the array now.
         return complete;
+    }
+
+    /** Reads a bulk that has arrived with its CRLF. */
+    static byte[] whole(ByteBuf in, int length) {
+        byte[] whole = length == 0 ? EMPTY : new byte[length];
+        in.readBytes(whole);
+        readEnd(in, length);
+        return whole;
+    }
+
+    private static void readEnd(ByteBuf in, int length) {
+        if (in.readShort() != HeaderReader.CRLF) {
+            throw new ProtocolError("expected CRLF after a bulk of " + length + " bytes");
+        }
     }
 }

@@ -137,6 +137,8 @@ final class RequestDecoder {
                 case ARGUMENT_LENGTH -> {
                     if (!readLength(in)) {
                         return null;
+                    } else if (complete == announced) {
+                        return finish();
                     }
                 }
                 case WAITING_FOR_MEMORY -> {
@@ -147,7 +149,9 @@ final class RequestDecoder {
                     if (argument == null) {
                         return null;
                     }
-                    if (add(argument)) {
+                    add(argument);
+                    state = State.ARGUMENT_LENGTH;
+                    if (complete == announced) {
                         return finish();
                     }
                 }
@@ -259,6 +263,8 @@ final class RequestDecoder {
             skipArgument();
         } else if (bytes > admitted || heapBytes() > admittedHeap) {
             askForMemory();
+        } else if (in.readableBytes() >= length + 2) {
+            add(BulkReader.whole(in, bulkBytes)); // Most arguments arrive whole, and need no state in between.
         } else {
             bulk.begin((int) length);
             state = State.ARGUMENT_BYTES;
@@ -318,14 +324,11 @@ final class RequestDecoder {
         return hasMemory;
     }
 
-    /** Returns whether this was the last argument. */
-    private boolean add(byte[] argument) {
+    private void add(byte[] argument) {
         if (complete == arguments.length) {
             arguments = Arrays.copyOf(arguments, (int) Math.min(announced, complete * 2L));
         }
         arguments[complete++] = argument;
-        state = State.ARGUMENT_LENGTH;
-        return complete == announced;
     }
 
     private byte[][] finish() {

@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 final class RespEncoder {
     // Size at which a buffer is passed on. Buffers grow by doubling, and the OutputBudget counts only their content.
     // So longer writes are divided here, and a short one still fits below the power of two.
-    private static final int FULL_BYTES = 32 * 1024 - 128;
+    private static final int FULL_BUFFER_BYTES = 32 * 1024;
+    private static final int FULL_BYTES = FULL_BUFFER_BYTES - 128;
     private static final int FIRST_BYTES = 1024;
     private static final int FIRST_HEAP_BYTES = 64;
     // From this size on, a separate buffer is cheaper than a copy.
@@ -41,7 +42,7 @@ final class RespEncoder {
     private static final byte[] NIL_3 = ascii("_\r\n");
     private static final byte[] CRLF = ascii("\r\n");
 
-    private final Supplier<ByteBuf> buffers;
+    private final IntFunction<ByteBuf> buffers;
     private final Consumer<ByteBuf> sink;
     private final byte[] digits = new byte[24];
     private @Nullable ByteBuf buffer;
@@ -55,10 +56,10 @@ final class RespEncoder {
     private boolean isExact;
 
     RespEncoder(ByteBufAllocator allocator, Consumer<ByteBuf> sink) {
-        this(() -> allocator.ioBuffer(FIRST_BYTES), sink);
+        this(least -> allocator.ioBuffer(Math.max(least, FIRST_BYTES)), sink);
     }
 
-    private RespEncoder(Supplier<ByteBuf> buffers, Consumer<ByteBuf> sink) {
+    private RespEncoder(IntFunction<ByteBuf> buffers, Consumer<ByteBuf> sink) {
         this.buffers = buffers;
         this.sink = sink;
     }
@@ -69,7 +70,7 @@ final class RespEncoder {
      */
     static byte[] toBytes(RespValue value) {
         List<ByteBuf> parts = new ArrayList<>(1);
-        RespEncoder encoder = new RespEncoder(() -> Unpooled.buffer(FIRST_HEAP_BYTES), parts::add);
+        RespEncoder encoder = new RespEncoder(least -> Unpooled.buffer(Math.max(least, FIRST_HEAP_BYTES)), parts::add);
         encoder.protocol(3);
         encoder.isExact = true;
         encoder.value(value);
@@ -394,12 +395,9 @@ final class RespEncoder {
 
     private ByteBuf buffer() {
         ByteBuf out = buffer;
-        if (out != null && out.readableBytes() >= FULL_BYTES) {
-            drain();
-            out = null;
-        }
-        if (out == null) {
-            out = buffers.get();
+        if (out == null || out.readableBytes() >= FULL_BYTES) {
+            // A full buffer is likely to have a full successor, which need not grow in steps.
+            out = buffers.apply(drain() ? FULL_BUFFER_BYTES : 0);
             buffer = out;
         }
         return out;
