@@ -59,11 +59,12 @@ final class LongStrings {
             return;
         }
         long last = (to - 1) / PIECE_BYTES;
-        for (long piece = from / PIECE_BYTES; piece <= last && reader.seek(root, rowOf(piece)); piece++) {
-            piece = reader.keyHead() >>> Integer.SIZE;
+        for (boolean found = reader.seek(root, rowOf(from / PIECE_BYTES)); found; ) {
+            long piece = reader.keyHead() >>> Integer.SIZE;
             if (piece <= last) {
                 visitor.visit(piece, reader.array(), reader.valueAt(), reader.valueLength());
             }
+            found = piece < last && (reader.move(1) || reader.seek(root, rowOf(piece + 1)));
         }
     }
 

@@ -17,7 +17,7 @@ final class TreeReader {
     private int page;
     private int index;
 
-    /** The page above the leaf and the index of the leaf in it, if the row was found by its rank. */
+    /** The page above the leaf and the index of the leaf in it. */
     private long parent = Pages.NONE;
 
     private int inParent;
@@ -56,13 +56,19 @@ final class TreeReader {
         if (root == Pages.NONE) {
             return false;
         }
+        long above = Pages.NONE;
+        int child = 0;
         long place = root;
         byte[] a = pages.array(place);
         while (Page.level(a, Pages.offset(place)) > 0) {
-            place = Page.child(a, Pages.offset(place), search.findChild(a, Pages.offset(place)));
+            above = place;
+            child = search.findChild(a, Pages.offset(place));
+            place = Page.child(a, Pages.offset(place), child);
             a = pages.array(place);
         }
         enter(a, Pages.offset(place));
+        parent = above;
+        inParent = child;
         return findInLeaf();
     }
 
@@ -154,7 +160,7 @@ final class TreeReader {
         goTo(newIndex);
     }
 
-    /** Goes to another row. Returns false, and stays, unless the row is in the same leaf, or is the nearest one of a known neighbour. */
+    /** Goes to another row. Returns false, and stays, unless the row is in the same leaf, or is the next one below the same page. */
     boolean move(int by) {
         int i = index + by;
         if (i < 0 || i >= Page.count(array, page)) {
@@ -164,7 +170,7 @@ final class TreeReader {
         return true;
     }
 
-    /** Saves the search by rank, which sums up the rows of all earlier leaves. */
+    /** Saves a search from the root. One by rank would sum up the rows of all earlier leaves. */
     private boolean moveToNeighbour(int child) {
         if (parent == Pages.NONE) {
             return false;
