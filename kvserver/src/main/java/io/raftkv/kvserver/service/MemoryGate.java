@@ -9,10 +9,12 @@ import io.raftkv.kvserver.script.Scripts;
 import io.raftkv.ledger.Account;
 import io.raftkv.ledger.Claim;
 import io.raftkv.resp.CommandHandler;
+import io.raftkv.resp.CommandNameMap;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RequestHeap;
 import io.raftkv.resp.RespConnection;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +29,14 @@ final class MemoryGate implements CommandHandler {
 
     /** A shorter transaction is as cheap as the request itself. */
     private static final int FREE_BYTES = 16 << 10;
+
+    /** The commands that keep memory outside of a transaction. */
+    private static final CommandNameMap<Boolean> KEEPING = new CommandNameMap<>();
+
+    static {
+        List.of("watch", "subscribe", "psubscribe", "ssubscribe", "script", "function")
+                .forEach(name -> KEEPING.put(name, true));
+    }
 
     private final ServerMemory memory;
     private final IntSupplier replicas;
@@ -56,7 +66,7 @@ final class MemoryGate implements CommandHandler {
     }
 
     private @Nullable Need needOf(@Nullable Transaction transaction, byte[][] args) {
-        if (transaction == null && !mayKeepMemory(args[0])) {
+        if (transaction == null && KEEPING.get(args[0]) == null) {
             return null;
         }
         String name = CommandSpec.lowerCase(args[0]);
@@ -88,12 +98,6 @@ final class MemoryGate implements CommandHandler {
             }
             default -> null;
         };
-    }
-
-    /** A quick test for all other commands, by the length and the first letter of the name. */
-    private static boolean mayKeepMemory(byte[] name) {
-        int first = name.length < "watch".length() ? 0 : name[0] | 0x20;
-        return first == 'w' || first == 's' || first == 'p' || first == 'f';
     }
 
     private void await(Need need, Claim claim, byte[][] args, Reply reply) {
