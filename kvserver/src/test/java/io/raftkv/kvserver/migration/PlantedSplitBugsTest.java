@@ -56,8 +56,6 @@ class PlantedSplitBugsTest {
         "transaction-without-gate, 68",
         "late-attach-restores-old-values, 4",
         "keys-expire-on-their-way, 12",
-        "old-migration-detaches-again, 364",
-        "new-route-overtakes, 256",
         "flush-misses-a-batch, 32",
         "keys-misses-a-batch, 72"
     })
@@ -100,6 +98,8 @@ class PlantedSplitBugsTest {
         "blocked-clients-stay, migration.SplitScenariosTest, aBlockedClientFollowsItsKey, gets nothing",
         "caches-stay, migration.SplitScenariosTest, aCachedKeyIsInvalidated, stays stale",
         "lost-split-stays-lost, migration.SplitScenariosTest, shardsThatHaveLostASplitFollowTheMap, logs disagree",
+        "new-route-overtakes, migration.SplitScenariosTest, pipelinedWritesKeepTheirOrderWhileTheirSlotMoves, the order of the writes",
+        "old-migration-detaches-again, apply.SlotChangesTest, aLateDetachOfAClosedMigrationTakesNothing, the key that stays",
         "pipeline-refused-halfway, apply.SlotChangesTest, aPipelineEndsBeforeAForeignSlot, replies of the pipeline",
         "batch-id-without-term, apply.SlotChangesTest, aBatchAfterARecoveryIsNoContinuationOfTheLostOne, first part",
         "gate-checks-the-first-key, apply.AcrossStepsTest, oneForeignSlotRefusesTheWholePart, the refusal",

@@ -92,6 +92,22 @@ class SplitScenariosTest {
     }
 
     @Test
+    void pipelinedWritesKeepTheirOrderWhileTheirSlotMoves() {
+        List<Long> sent = new ArrayList<>();
+        List<Long> counted = new ArrayList<>();
+        cluster.coordinator.execute(new Command.SplitShard(0, KeySlot.SLOTS / 2));
+        while (!cluster.coordinator.layout().migrations().isEmpty()) {
+            sent.add(sent.size() + 1L);
+            client.send("INCR a", reply -> counted.add(reply.asLong()));
+            cluster.world.run(SimWorld.millis(0.2));
+        }
+
+        cluster.await("a write gets no reply", () -> counted.size() == sent.size());
+
+        assertThat(counted).as("the order of the writes").isEqualTo(sent);
+    }
+
+    @Test
     void aCachedKeyIsInvalidated() {
         call(client, "SET a old");
         SimulatedConnection reader = connect(false);

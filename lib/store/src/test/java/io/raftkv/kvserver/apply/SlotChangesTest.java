@@ -30,6 +30,16 @@ class SlotChangesTest {
     }
 
     @Test
+    void aLateDetachOfAClosedMigrationTakesNothing() throws Exception {
+        LoneShard source = filled("old");
+        source.apply(SlotEntries.close(ALL.epoch()));
+
+        source.apply(SlotEntries.detach(1, ALL));
+
+        assertThat(source.run("getdel a")).as("the key that stays").isEqualTo(RespValue.bulk("old"));
+    }
+
+    @Test
     void aBatchAfterARecoveryIsNoContinuationOfTheLostOne() throws Exception {
         LoneShard target = new LoneShard(1, false);
         target.receive(detached(1, "old"), 1);
