@@ -99,7 +99,7 @@
                   <!-- The manual, as the archive has it. -->
                   <type>archive</type>
                   <src>${project.basedir}/../cli/target/raftkv-${project.version}.tar.gz</src>
-                  <excludes>*/bin/**,*/lib/**,*/FastTest/**</excludes>
+                  <excludes>*/bin/**,*/lib/**,*/FastTest/**,*/packages/debian/**</excludes>
                   <mapper><type>perm</type><strip>1</strip><prefix>/usr/share/doc/raftkv</prefix><user>root</user><group>root</group><uid>0</uid><gid>0</gid></mapper>
                 </data>
                 <data>

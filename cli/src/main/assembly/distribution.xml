@@ -33,6 +33,8 @@
         <include>docs/**</include>
         <include>examples/src/main/**</include>
         <include>packages/compose.yaml</include>
+        <include>packages/debian/etc/**</include>
+        <include>packages/debian/systemd/**</include>
         <include>packages/helm/**</include>
         <include>packages/monitoring/**</include>
       </includes>
