@@ -44,7 +44,10 @@ final class PipelinedReads implements ShardRead {
             reads.add(
                     queued.command() == DataCommands.versions()
                             ? new WatchRead(shards.table, queued.args())
-                            : new DataRead(queued.command(), Args.ofRead(queued.args(), level, maxBytes), statistics));
+                            : new DataRead(
+                                    queued.command(),
+                                    Args.ofRead(queued.args(), level, maxBytes).withReplyShare(mostBytes / count),
+                                    statistics));
         }
     }
 

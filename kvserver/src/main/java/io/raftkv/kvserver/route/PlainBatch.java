@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PlainBatch {
     private static final int MAX_COMMANDS = 1_000;
+    private static final int LEAST_WINDOW = 64;
     /** A larger command travels alone. */
     private static final long MAX_BYTES = 1 << 20;
 
@@ -65,6 +66,9 @@ final class PlainBatch {
     private int narrowSize;
 
     private int narrowUntil;
+    /** The most commands of a request. Those behind large replies are not executed, and would travel again and again. */
+    private int window = MAX_COMMANDS;
+
     private Runnable done = () -> {};
 
     /** The batch from which {@link #divide} has taken these commands of one shard, or null. */
@@ -159,7 +163,7 @@ final class PlainBatch {
                 return;
             }
         }
-        int most = Math.min(commands.size(), ended < narrowUntil ? ended + narrowSize : MAX_COMMANDS);
+        int most = Math.min(commands.size(), ended + (ended < narrowUntil ? narrowSize : window));
         int end = ended + 1;
         while (end < most && belongTogether(first, commands.get(end), isShared)) {
             end++;
@@ -237,6 +241,9 @@ final class PlainBatch {
 
     private void ended(int count, RespValue result) {
         if (result instanceof RespValue.Array array) {
+            if (array.items().size() < count || count == window) {
+                window = Math.max(LEAST_WINDOW, 2 * array.items().size());
+            }
             for (RespValue value : array.items()) {
                 boolean isScript = commands.get(ended).command().isScript();
                 replies.get(ended++).send(isScript ? ScriptError.marked(value) : value);

@@ -37,6 +37,47 @@ class PlainBatchesTest {
     }
 
     @ParameterizedTest
+    @ValueSource(strings = {"HGET h 7", "LINDEX l 7", "LRANGE l 0 1", "ZRANGE z 0 1", "XRANGE x - + COUNT 1"})
+    void smallPartsOfLongerValuesDoNotEndAPipeline(String read) throws Exception {
+        try (FakeServer server = new FakeServer(1);
+                RawClient client = new RawClient("RaftKV", server.plainPort(), 2)) {
+            List<byte[][]> commands = new ArrayList<>();
+            for (int i = 0; i < 100; i++) {
+                String item = i + "x".repeat(100);
+                commands.add(command("HSET", "h", "" + i, item));
+                commands.add(command("RPUSH", "l", item));
+                commands.add(command("ZADD", "z", "" + i, item));
+                commands.add(command("XADD", "x", "*", "f", item));
+            }
+            client.exchange(commands);
+            int before = server.groups.get(0).proposals();
+
+            commands.clear();
+            for (int i = 0; i < 100; i++) {
+                commands.add(command("INCR", "n"));
+                commands.add(command(read.split(" ")));
+            }
+            client.exchange(commands);
+
+            assertThat(server.groups.get(0).proposals() - before).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void commandsBehindLargeRepliesDoNotTravelAgainAndAgain() throws Exception {
+        try (FakeServer server = new FakeServer(1, new Limits(1024, 2 << 20));
+                RawClient client = new RawClient("RaftKV", server.plainPort(), 2)) {
+            String key = "k".repeat(100);
+            client.call("SET", key, "x".repeat(30_000));
+            long before = server.groups.get(0).proposedBytes();
+
+            client.exchange(Collections.nCopies(400, command("GETEX", key, "EX", "1000")));
+
+            assertThat(server.groups.get(0).proposedBytes() - before).isLessThan(10 * 400L * 130);
+        }
+    }
+
+    @ParameterizedTest
     @CsvSource({"GETEX large EX 1000, false", "GET large, false", "GET large;PING, false", "GET large, true"})
     void writesWithLargeRepliesWaitUntilTheClientReads(String withValue, boolean isShared) throws Exception {
         try (FakeServer server = new FakeServer(1, new Limits(1024, 2 << 20));

@@ -45,6 +45,7 @@ public final class FakeGroup implements RaftGroup {
     private boolean ready = true;
     private Configuration configuration = Configuration.of(List.of(SELF, OTHER, new ReplicaId(0x3333, 1)));
     private int proposals;
+    private long proposedBytes;
     private long index;
 
     public FakeGroup(long id, EventLoop loop, StateMachine machine) {
@@ -136,6 +137,7 @@ public final class FakeGroup implements RaftGroup {
     public void proposeUsingReserve(Bytes command, Completion completion) {
         answer(completion, () -> {
             proposals++;
+            proposedBytes += command.length();
             end(() -> {
                 EntryInfo entry = new EntryInfo(++index, 0, clusterTimeMs());
                 onMachine(() -> complete(
@@ -178,6 +180,10 @@ public final class FakeGroup implements RaftGroup {
         CompletableFuture<Integer> count = new CompletableFuture<>();
         loop.execute(() -> count.complete(proposals));
         return count.join();
+    }
+
+    public long proposedBytes() {
+        return CompletableFuture.supplyAsync(() -> proposedBytes, loop::execute).join();
     }
 
     private void end(Runnable step) {

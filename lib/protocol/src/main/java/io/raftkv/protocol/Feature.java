@@ -63,7 +63,8 @@ public enum Feature {
     LOAD_GLOBALS(6, "`FUNCTION LOAD` refuses a library that uses more outside its functions than Redis offers there."),
     FEED_BUDGET(6, "The default memory of the feed goes to the shards that are in use."),
     STATE_VERSIONS(6, "Servers read only those parts of the coordinator's state that have changed."),
-    TRIED_WRITES(6, "A write that changes nothing is served as a read.");
+    TRIED_WRITES(6, "A write that changes nothing is served as a read."),
+    REPLY_LIMITS(6, "A pipeline ends by the size of the parts that its reads return, not by that of the whole values.");
 
     /** The level of the last row. */
     static final int NEWEST_LEVEL = 6;

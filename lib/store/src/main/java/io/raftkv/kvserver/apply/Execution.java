@@ -415,7 +415,7 @@ sealed class Execution permits EarlyExecution, PartExecution {
             }
             boolean isFull = !isFirst
                     && (log.steps - before >= Engine.MAX_STEPS
-                            || replyBytes + knownReplyBytes(call) > CommandEncoder.PIPELINE_REPLY_BYTES);
+                            || replyBytes + knownReplyBytes(call, count) > CommandEncoder.PIPELINE_REPLY_BYTES);
             RespValue reply = isFull ? null : alone(call, length, isFirst);
             if (reply == null) {
                 break;
@@ -428,15 +428,16 @@ sealed class Execution permits EarlyExecution, PartExecution {
     }
 
     /** Returns an upper limit for the reply to a read, before it is executed. The reply to a write is not known. */
-    private long knownReplyBytes(Queued call) {
+    private long knownReplyBytes(Queued call, int commands) {
         if (call.command().isWrite()) {
             return 0;
         }
+        Args args = new Args(call.args(), level, 0);
+        if (Feature.REPLY_LIMITS.isIn(level)) {
+            args.withReplyShare(CommandEncoder.PIPELINE_REPLY_BYTES / commands);
+        }
         try {
-            return call.command()
-                    .replyBytes(
-                            engine.begin(call.database(), entry.index(), entry.clusterTimeMs()),
-                            new Args(call.args(), level, 0));
+            return call.command().replyBytes(engine.begin(call.database(), entry.index(), entry.clusterTimeMs()), args);
         } catch (TooManyStepsException e) {
             return Long.MAX_VALUE / 2;
         }

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class Args {
 
     private static final Key[] NO_KEYS = {};
+    private static final int SMALL_REPLY_BYTES = 64 * 1024;
 
     private final byte[][] args;
     private final int level;
@@ -38,6 +39,7 @@ public final class Args {
     private Key[] window = NO_KEYS;
 
     private int windowAt;
+    private int smallReplyBytes = SMALL_REPLY_BYTES;
 
     /**
      * @param args owned by this object from now on
@@ -93,6 +95,17 @@ public final class Args {
     /** Returns whether a limit ends the whole transaction or script of this command. */
     public boolean isWhole() {
         return maxBytes > 0;
+    }
+
+    /** Returns whether a reply with this rough limit needs no exact one. */
+    public boolean isSmallReply(long mostBytes) {
+        return mostBytes <= smallReplyBytes;
+    }
+
+    /** Notes the share of this read in the replies of a pipeline. Rough limits above it would end the pipeline early. */
+    public Args withReplyShare(long bytes) {
+        smallReplyBytes = (int) Math.min(bytes, SMALL_REPLY_BYTES);
+        return this;
     }
 
     /** Returns whether a script has called this command. */

@@ -38,8 +38,6 @@ final class GeoSearch {
         OPTIONS
     }
 
-    /** A reply of this size needs no exact limit. */
-    private static final int SMALL_BYTES = 64 * 1024;
     /** The most bytes that the reply contains for a member besides its name. */
     private static final int OPTION_BYTES = 128;
 
@@ -96,7 +94,7 @@ final class GeoSearch {
                 .replyBytes((view, args) -> {
                     long members = SortedSet.of(view, args.key(1)).size();
                     long bytes = view.bytes(args.key(1)) + members * OPTION_BYTES;
-                    return bytes <= SMALL_BYTES
+                    return args.isSmallReply(bytes)
                             ? bytes
                             : parse(view, args, form, false).replyBytes();
                 })

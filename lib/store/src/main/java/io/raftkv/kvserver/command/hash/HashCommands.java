@@ -26,8 +26,6 @@ import java.util.TreeMap;
 public final class HashCommands {
     private static final RespValue EMPTY_ARRAY = RespValue.array();
     private static final RespValue EMPTY_MAP = RespValue.map();
-    /** A reply of this size needs no exact limit. */
-    private static final int SMALL_BYTES = 64 * 1024;
 
     private HashCommands() {}
 
@@ -83,7 +81,7 @@ public final class HashCommands {
     private static long valueBytes(View view, Args args) {
         Key key = args.key(1);
         long bytes = view.bytes(key) * (args.count() - 2);
-        if (bytes > SMALL_BYTES) {
+        if (!args.isSmallReply(bytes)) {
             Hash fields = fields(view, args);
             bytes = 0;
             for (int i = 2; i < args.count(); i++) {

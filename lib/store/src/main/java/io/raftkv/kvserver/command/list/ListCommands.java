@@ -25,8 +25,6 @@ import org.jspecify.annotations.Nullable;
 /** The commands on lists. The rows of a list are its elements, in their order. */
 public final class ListCommands {
     private static final RespValue EMPTY_ARRAY = RespValue.array();
-    /** A reply of this size needs no exact limit. */
-    private static final int SMALL_BYTES = 64 * 1024;
 
     private ListCommands() {}
 
@@ -127,7 +125,7 @@ public final class ListCommands {
 
     private static long elementBytes(View view, Args args) throws CommandException {
         long bytes = view.bytes(args.key(1));
-        Rows list = bytes > SMALL_BYTES ? list(view, args) : null;
+        Rows list = args.isSmallReply(bytes) ? null : list(view, args);
         long rank = list == null ? -1 : rankOf(list, args.integer(2));
         return list == null || rank < 0 ? bytes : list.bytes(rank, rank + 1);
     }
@@ -146,7 +144,7 @@ public final class ListCommands {
 
     private static long rangeBytes(View view, Args args) throws CommandException {
         long bytes = view.bytes(args.key(1));
-        Rows list = bytes > SMALL_BYTES ? list(view, args) : null;
+        Rows list = args.isSmallReply(bytes) ? null : list(view, args);
         if (list == null) {
             return bytes;
         }

@@ -13,9 +13,6 @@ import java.util.List;
 
 /** The commands on the entries of a stream. */
 public final class StreamCommands {
-    /** A reply of this size needs no exact limit. */
-    static final int SMALL_BYTES = 64 * 1024;
-
     private StreamCommands() {}
 
     public static List<Command> rows() {
@@ -163,7 +160,7 @@ public final class StreamCommands {
 
     private static long rangeBytes(View view, Args args, boolean isReverse) throws CommandException {
         long all = view.bytes(args.key(1));
-        StreamEntries stream = all <= SMALL_BYTES ? null : StreamEntries.of(view, args.key(1));
+        StreamEntries stream = args.isSmallReply(all) ? null : StreamEntries.of(view, args.key(1));
         return stream == null
                 ? all
                 : RangeRequest.of(args, isReverse).in(stream).bytes();

@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 
 /** XREAD, which may wait for entries. */
 final class StreamReadCommand {
-
     private StreamReadCommand() {}
 
     static Command row() {
@@ -82,7 +81,7 @@ final class StreamReadCommand {
         for (int i = 0; i < request.streams(); i++) {
             all += view.bytes(request.key(i));
         }
-        if (all <= StreamCommands.SMALL_BYTES) {
+        if (args.isSmallReply(all)) {
             return all;
         }
         long bytes = 0;

@@ -15,9 +15,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The commands on ranges of sorted sets. */
 public final class SortedSetRanges {
-    /** A reply of this size needs no exact limit. */
-    private static final int SMALL_BYTES = 64 * 1024;
-
     private SortedSetRanges() {}
 
     public static List<Command> rows() {
@@ -126,7 +123,7 @@ public final class SortedSetRanges {
                 })
                 .replyBytes((view, args) -> {
                     long bytes = view.bytes(args.key(1));
-                    if (bytes <= SMALL_BYTES) {
+                    if (args.isSmallReply(bytes)) {
                         return bytes;
                     }
                     SortedSet set = SortedSet.of(view, args.key(1));
