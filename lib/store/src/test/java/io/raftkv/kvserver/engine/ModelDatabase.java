@@ -14,6 +14,7 @@ final class ModelDatabase {
         final Type type;
         long version;
         long deadlineMs = View.NO_DEADLINE;
+        FieldTimes fields = FieldTimes.NONE;
         byte[] string = {};
         /** The rows of all types except lists. */
         final TreeMap<byte[], byte[]> rows = new TreeMap<>(Arrays::compareUnsigned);
@@ -28,6 +29,7 @@ final class ModelDatabase {
         Value copy() {
             Value copy = new Value(type, version);
             copy.deadlineMs = deadlineMs;
+            copy.fields = fields;
             copy.string = string;
             copy.rows.putAll(rows);
             copy.list.addAll(list);

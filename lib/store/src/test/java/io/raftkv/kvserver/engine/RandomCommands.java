@@ -20,6 +20,9 @@ final class RandomCommands {
     static final int DATABASES = 3;
     private static final Type[] TYPES = Type.values();
 
+    /** No command reaches this time. Fields must not expire, because random rows are not those of a real hash. */
+    private static final long LATE_MS = 1L << 50;
+
     final Engine engine;
     final ModelDatabase[] model = new ModelDatabase[DATABASES];
     final Random random;
@@ -236,6 +239,9 @@ final class RandomCommands {
         if (random.nextInt(value.size() == 0 ? 8 : 50) == 0) {
             append(rows, value);
         }
+        if (type == Type.HASH && index % 2 == 0) {
+            changeFieldTimes(rows, value);
+        }
         boolean grows = random.nextInt(10) < 7;
         for (int changes = random.nextInt(random.nextInt(10) == 0 ? 300 : 10); changes > 0; changes--) {
             if (random.nextInt(20) == 0) {
@@ -255,6 +261,21 @@ final class RandomCommands {
         if (value.size() == 0) {
             // The engine deletes the value at the end of the command.
             assertThat(tx.contains(key)).isTrue();
+        }
+    }
+
+    /** Gives a deadline to no field, to some, or to all. */
+    private void changeFieldTimes(Rows rows, Value value) {
+        FieldTimes times =
+                switch ((int) (index % 3)) {
+                    case 0 -> FieldTimes.NONE;
+                    case 1 -> new FieldTimes(LATE_MS - index, View.NO_DEADLINE);
+                    default -> new FieldTimes(LATE_MS + index, LATE_MS + 2 * index);
+                };
+        rows.setTimes(times);
+        if (!times.equals(value.fields)) {
+            value.fields = times;
+            value.version = index;
         }
     }
 
@@ -348,7 +369,7 @@ final class RandomCommands {
         assertThat(engine.nextDeadlineMs())
                 .isEqualTo(Arrays.stream(model)
                         .flatMap(each -> each.keys.values().stream())
-                        .mapToLong(value -> value.deadlineMs)
+                        .mapToLong(value -> Math.min(value.deadlineMs, value.fields.firstMs()))
                         .min()
                         .orElse(View.NO_DEADLINE));
         for (int i = 0; i < DATABASES; i++) {
@@ -404,6 +425,7 @@ final class RandomCommands {
 
     private static void assertRows(Rows rows, Value value) {
         assertThat(rows.size()).isEqualTo(value.size());
+        assertThat(rows.times()).isEqualTo(value.fields);
         Rows.Cursor up = rows.at(0);
         Rows.Cursor down = rows.at(rows.size());
         List<byte[]> reversed = new ArrayList<>();
