@@ -207,9 +207,10 @@ final class TransactionCommands {
         if (command == null) {
             throw new CommandException("ERR '" + subcommand(args).name()
                     + "' cannot be used in a transaction; docs/use/compatibility.md lists the differences from Redis");
-        } else if (shards.memory.state() != MemoryState.FREE
+        } else if (command.needsMemory()
+                && shards.memory.state() != MemoryState.FREE
                 && !shards.memory.cache().canFreeMemory()) {
-            throw new CommandException(Errors.NO_MEMORY_REPLY.errorMessage()); // As in Redis, also if it needs none.
+            throw new CommandException(Errors.NO_MEMORY_REPLY.errorMessage());
         }
         shards.levels.check(command);
         Queued queued = route.queue(client, transaction, command, args);

@@ -53,6 +53,25 @@ class MaxMemoryTest {
         await().until(() -> server.call("SET", "again", VALUE), RespValue.ok()::equals);
     }
 
+    /** Some clients wrap each pipeline in a transaction, also one that cleans up. */
+    @Test
+    void refusesOnlyTransactionsThatNeedMemory() throws Exception {
+        for (RespClient client : List.of(server.client(), server.plainClient())) {
+            call(client, "MULTI");
+            assertThat(call(client, "APPEND", "key0", "x")).isEqualTo(OOM);
+            assertThat(call(client, "EXEC").errorMessage()).startsWith("EXECABORT");
+
+            call(client, "MULTI");
+            call(client, "EVAL", "return redis.call('append', KEYS[1], 'x')", "1", "key0");
+            assertThat(call(client, "EXEC").asList().get(0).errorMessage()).startsWith("OOM");
+        }
+        RespClient client = server.client();
+        call(client, "MULTI");
+        call(client, "GET", "key0");
+        call(client, "DEL", "key0");
+        assertThat(call(client, "EXEC")).isEqualTo(RespValue.array(RespValue.bulk(VALUE), RespValue.integer(1)));
+    }
+
     /** The first copy may have been executed when there was memory. The reply to the second one must not deny that. */
     @Test
     void repeatsTheReplyToAnExecutedWriteEvenWithoutMemory() throws Exception {
