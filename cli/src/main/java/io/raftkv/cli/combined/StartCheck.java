@@ -31,6 +31,11 @@ import java.util.stream.Stream;
 final class StartCheck {
     private static final long LEAST_HEAP_MIB = 144;
 
+    /** Commands behind the snapshot count as few up to this length, or up to a twentieth of the memory. The advice has that much room. */
+    private static final long SHORT_TAIL_BYTES = 1 << 20;
+
+    private static final long TAIL_PARTS = 20;
+
     private final Console console;
     private int problems;
 
@@ -105,7 +110,8 @@ final class StartCheck {
             console.result("data: " + data + " belongs to a node already, so nothing is imported");
             return;
         } else if (!plan.files().hasSource()) {
-            console.result("data: nothing to import from " + plan.files().file() + " or an append-only file");
+            console.result("data: nothing to import from " + plan.files().file()
+                    + " or an append-only file. If Redis has keys, send it SAVE, and check again");
             plan.files().describeOthers().ifPresent(this::note);
             return;
         } else if (!plan.founding().foundsAlone()) {
@@ -120,21 +126,28 @@ final class StartCheck {
                 new Capacity(importing.maxKeyBytes(), MemoryTrial.maxValueBytes(importing), FeatureLevel.NEWEST);
         ImportForecast forecast = ImportForecast.of(SavedFiles.of(source), capacity, console);
         forecast.refusals().forEach(this::problem);
-        console.result(String.format(Locale.ROOT, "data: %,d keys from %s go into %s", forecast.keys(), source, data));
-        if (forecast.commands() > 0) {
-            note(String.format(
-                    Locale.ROOT,
-                    "the keys and the memory lack the %,d commands behind the snapshot; to count them, run BGREWRITEAOF and check again",
-                    forecast.commands()));
+        String tail = String.format(Locale.ROOT, "%,d commands", forecast.commands());
+        console.result(String.format(
+                Locale.ROOT,
+                "data: %,d keys%s from %s go into %s",
+                forecast.keys(),
+                forecast.commands() > 0 ? " and " + tail : "",
+                source,
+                data));
+        if (plan.server().engine() == StorageEngine.ROCKSDB) {
+            console.result("memory: the data stay on disk, because the engine is rocksdb");
+        } else if (forecast.commandBytes() > Math.max(SHORT_TAIL_BYTES, forecast.usedBytes() / TAIL_PARTS)) {
+            problem("the memory is unknown, because the " + tail + " behind the snapshot have "
+                    + Units.bytes(forecast.commandBytes()) + "; send BGREWRITEAOF to Redis, and check again");
+        } else {
+            if (forecast.commands() > 0) {
+                note("the memory covers only the snapshot, and not the " + tail + " behind it");
+            }
+            checkMemory(forecast.usedBytes(), plan.server());
         }
-        checkMemory(forecast.usedBytes(), plan.server());
     }
 
     private void checkMemory(long usedBytes, ServerConfig server) {
-        if (server.engine() == StorageEngine.ROCKSDB) {
-            console.result("memory: the data stay on disk, because the engine is rocksdb");
-            return;
-        }
         long neededMib = MachineLimits.maxmemoryMibFor(usedBytes);
         long heapMib = Math.max(LEAST_HEAP_MIB, MachineLimits.heapBytesFor(neededMib << 20) >> 20);
         console.result("memory: the keys take about " + Units.bytes(usedBytes) + ". They need maxmemory " + neededMib

@@ -121,7 +121,23 @@ class StartCheckTest {
                 dir.resolve("appendonly.aof"),
                 "*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1\r\n1\r\n" + "*2\r\n$8\r\nJSON.DEL\r\n$1\r\nb\r\n".repeat(2));
 
-        assertThat(check().out()).contains("JSON.DEL", "lack the 3 commands", "1 problem found");
+        assertThat(check().out())
+                .contains("JSON.DEL", "0 keys and 3 commands", "not the 3 commands", "1 problem found");
+    }
+
+    @Test
+    void manyCommandsBehindTheSnapshotGetNoEstimate() throws IOException {
+        Files.writeString(
+                dir.resolve("appendonly.aof"),
+                ("*3\r\n$6\r\nAPPEND\r\n$1\r\na\r\n$1000\r\n" + "x".repeat(1000) + "\r\n").repeat(2000));
+
+        Run run = check("maxmemory 1mb");
+
+        assertThat(run.out())
+                .contains("problem: the memory is unknown", "BGREWRITEAOF")
+                .doesNotContain("They need");
+        assertThat(run.code()).isEqualTo(1);
+        assertThat(check("engine rocksdb").code()).isZero();
     }
 
     @Test

@@ -19,9 +19,10 @@ import java.util.Map;
  * @param keys those of the snapshot that have not expired
  * @param usedBytes their memory in a server
  * @param commands the number of commands behind the snapshot, whose keys are not counted
+ * @param commandBytes their length in the files
  * @param refusals why the import would fail. The numbers may then cover only a part of the files
  */
-public record ImportForecast(long keys, long usedBytes, long commands, List<String> refusals) {
+public record ImportForecast(long keys, long usedBytes, long commands, long commandBytes, List<String> refusals) {
     private static final int SHOWN_COMMANDS = 10;
 
     public static ImportForecast of(SavedFiles saved, Capacity capacity, TransferListener listener) {
@@ -29,9 +30,11 @@ public record ImportForecast(long keys, long usedBytes, long commands, List<Stri
         Map<String, String> refusedCommands = new LinkedHashMap<>();
         List<String> refusals = new ArrayList<>();
         long[] commands = {0};
+        long commandBytes = 0;
         try {
             Inspection.check(saved.snapshot(), capacity, memory, listener);
             for (SavedFiles.Commands some : saved.commands()) {
+                commandBytes += some.to() - some.from();
                 AppendOnlyImport.read(some, command -> {
                     commands[0]++;
                     String problem = command.isAboutScripts() ? null : Replay.problemOf(command, capacity);
@@ -45,6 +48,6 @@ public record ImportForecast(long keys, long usedBytes, long commands, List<Stri
             refusals.add(FailureText.of(e));
         }
         refusals.addAll(refusedCommands.values());
-        return new ImportForecast(memory.keys(), memory.bytes(), commands[0], List.copyOf(refusals));
+        return new ImportForecast(memory.keys(), memory.bytes(), commands[0], commandBytes, List.copyOf(refusals));
     }
 }
