@@ -3,18 +3,23 @@ package io.raftkv.cli.combined;
 import io.raftkv.node.SaveTarget;
 import io.raftkv.transfer.file.WholeFile;
 import io.raftkv.transfer.redis.SavedFiles;
+import io.raftkv.transfer.text.FailureText;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.HexFormat;
 import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,6 +32,7 @@ import org.slf4j.LoggerFactory;
 record NodeSaveTarget(RedisFiles files, long serverId) implements SaveTarget {
     private static final Logger LOG = LoggerFactory.getLogger(NodeSaveTarget.class);
     private static final String SAVED_BY = "raftkv-saved-by";
+    private static final Duration ABANDONED_AFTER = Duration.ofDays(1);
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
@@ -46,6 +52,33 @@ record NodeSaveTarget(RedisFiles files, long serverId) implements SaveTarget {
     @Override
     public Path temporary() {
         return Path.of(file() + "." + id() + ".tmp");
+    }
+
+    private Path link() {
+        return Path.of(file() + "." + id() + ".link");
+    }
+
+    /**
+     * Deletes what a kill during a save has left. Must precede the first save. The file of another id may belong to a node that saves now, or
+     * to this one before it lost its data folder, so its age decides.
+     */
+    void deleteLeftovers() {
+        String ofAnyNode = Pattern.quote(file().toString()) + "\\.[0-9a-f]{16}\\.tmp";
+        Instant abandoned = Clock.systemUTC().instant().minus(ABANDONED_AFTER);
+        try {
+            Files.deleteIfExists(temporary());
+            Files.deleteIfExists(link());
+            try (DirectoryStream<Path> drafts = Files.newDirectoryStream(
+                    file().getParent(), draft -> draft.toString().matches(ofAnyNode))) {
+                for (Path draft : drafts) {
+                    if (Files.getLastModifiedTime(draft).toInstant().isBefore(abandoned)) {
+                        Files.deleteIfExists(draft);
+                    }
+                }
+            }
+        } catch (IOException e) {
+            LOG.warn("could not delete the unfinished saves beside {}: {}", file(), FailureText.of(e));
+        }
     }
 
     @Override
@@ -100,7 +133,7 @@ record NodeSaveTarget(RedisFiles files, long serverId) implements SaveTarget {
 
     /** Gives {@code aside} the content of the file in one step, so that a crash leaves the earlier save or the new one. */
     private void replaceKept(Path aside) throws IOException {
-        Path link = Path.of(file() + "." + id() + ".link");
+        Path link = link();
         Files.deleteIfExists(link); // After a crash. The file still has this content, or a later save has kept it.
         Files.move(linkAs(link) ? link : file(), aside, StandardCopyOption.ATOMIC_MOVE);
         Files.deleteIfExists(link); // A rename does nothing if both names are links to one file.

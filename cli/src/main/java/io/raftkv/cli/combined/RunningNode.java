@@ -101,8 +101,9 @@ final class RunningNode implements KvServer.InNode, AutoCloseable {
         parts.push(server);
         server.failure().thenAccept(failure::complete);
         if (folder.state().stage() != NodeFolder.Stage.IMPORTING) {
-            server.saveTo(
-                    new NodeSaveTarget(plan.files(), server.id()), plan.files().savePoints());
+            NodeSaveTarget target = new NodeSaveTarget(plan.files(), server.id());
+            target.deleteLeftovers();
+            server.saveTo(target, plan.files().savePoints());
         }
         lastSave = server::prepareShutdown;
         server.onShutdown(() -> shutdownRequest.complete(null));

@@ -75,6 +75,23 @@ class RedisFilesTest {
     }
 
     @Test
+    void aStartDeletesUnfinishedSavesUnlessAnotherNodeMayWriteThem() throws IOException {
+        RedisFiles files = files();
+        NodeSaveTarget own = new NodeSaveTarget(files, 1);
+        Files.createFile(own.temporary());
+        Files.createFile(Path.of(own.temporary().toString().replace(".tmp", ".link")));
+        Path running = Files.createFile(new NodeSaveTarget(files, 2).temporary());
+        Path abandoned = Files.createFile(new NodeSaveTarget(files, 3).temporary());
+        Path ofUser = Files.createFile(dir.resolve("dump.rdb.old.tmp"));
+        Files.setLastModifiedTime(abandoned, FileTime.fromMillis(0));
+        Files.setLastModifiedTime(ofUser, FileTime.fromMillis(0));
+
+        own.deleteLeftovers();
+
+        assertThat(setAside()).containsExactlyInAnyOrder(running, ofUser);
+    }
+
+    @Test
     void aSaveThatWasCopiedBackIsNamedAndKept() throws IOException {
         RedisFiles files = files();
         save(files);
