@@ -109,7 +109,7 @@ public final class CoordinatorLink implements AutoCloseable {
         this.opener = opener;
         this.control = control;
         this.onFatal = onFatal;
-        this.registrar = new SlotRegistrar(table);
+        this.registrar = new SlotRegistrar(table, () -> closed);
         this.slotUpdates = new SlotUpdates(table);
         this.reconciler = new Reconciler(table, peers, this::roundSoon, () -> submit(() -> again(RETRY_MS)));
         this.balancer = new LeaderBalancer(table, routing);
@@ -421,7 +421,7 @@ public final class CoordinatorLink implements AutoCloseable {
 
     private boolean isAllRegistered() {
         RaftClient session = client;
-        return session == null || registrar.registerAll(session);
+        return session == null || registrar.registerAll(session::setSlot);
     }
 
     /** Ends the session, so that the other servers notice at once that this server leaves. Fails the calls that wait. */

@@ -1,13 +1,13 @@
 package io.raftkv.kvserver.cluster;
 
 import io.raftkv.callback.CoordinatorException;
-import io.raftkv.callback.RaftClientImp;
 import io.raftkv.kvserver.shard.LeaderView;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.Fence;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,11 +21,19 @@ final class SlotRegistrar {
     private static final Logger LOG = LoggerFactory.getLogger(SlotRegistrar.class);
 
     private final ShardTable table;
+    private final BooleanSupplier isClosing;
     /** Shards that are not registered yet, with the term of this leader. */
     private final Map<Integer, Long> unregistered = new ConcurrentSkipListMap<>();
 
-    SlotRegistrar(ShardTable table) {
+    /** The slots of the coordinator. */
+    interface Slots {
+        void set(int shard, String address, Fence fence);
+    }
+
+    /** @param isClosing whether the server stops, which fails the requests of its session */
+    SlotRegistrar(ShardTable table, BooleanSupplier isClosing) {
         this.table = table;
+        this.isClosing = isClosing;
     }
 
     /** Notes a leader change. Returns whether this server must register. */
@@ -50,10 +58,10 @@ final class SlotRegistrar {
     }
 
     /** Registers all noted shards. Returns false if some must be retried. */
-    boolean registerAll(RaftClientImp session) {
+    boolean registerAll(Slots slots) {
         for (Map.Entry<Integer, Long> entry : List.copyOf(unregistered.entrySet())) {
             ShardGroup group = table.group(entry.getKey());
-            if (group != null && register(session, group, entry.getValue())) {
+            if (group != null && register(slots, group, entry.getValue())) {
                 unregistered.remove(entry.getKey(), entry.getValue());
             }
         }
@@ -61,13 +69,13 @@ final class SlotRegistrar {
     }
 
     /** Registers one shard. Returns true if it is registered or has another leader. */
-    private boolean register(RaftClientImp session, ShardGroup group, long term) {
+    private boolean register(Slots slots, ShardGroup group, long term) {
         LeaderView view = group.view();
         if (!view.ready() || view.term() != term) {
             return true;
         }
         try {
-            session.setSlot(group.shard(), table.self().toString(), new Fence(group.generation(), term));
+            slots.set(group.shard(), table.self().toString(), new Fence(group.generation(), term));
             return true;
         } catch (CoordinatorException e) {
             if (e.is(CoordinatorException.FENCED)) {
@@ -77,8 +85,12 @@ final class SlotRegistrar {
                         e.getMessage());
                 return true;
             }
-            LOG.warn(
-                    "shard {}: could not register this server as leader ({}); retrying", group.shard(), e.getMessage());
+            if (!isClosing.getAsBoolean()) {
+                LOG.warn(
+                        "shard {}: could not register this server as leader ({}); retrying",
+                        group.shard(),
+                        e.getMessage());
+            }
             return false;
         }
     }

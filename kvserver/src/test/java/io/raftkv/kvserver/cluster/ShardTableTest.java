@@ -2,6 +2,10 @@ package io.raftkv.kvserver.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.raftkv.callback.CoordinatorException;
 import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.apply.AnswerCodec;
 import io.raftkv.kvserver.resources.ServerMemory;
@@ -21,6 +25,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 class ShardTableTest {
     private static final String SELF = "127.0.0.1:7001";
@@ -86,6 +91,39 @@ class ShardTableTest {
         moveWhileTheCoordinatorNames(THIRD);
         hear(FOURTH);
         assertThat(table.redirect(5)).isEqualTo(RespValue.error("MOVED 5 " + FOURTH));
+    }
+
+    @Test
+    void aFailedRegistrationWarnsUnlessTheServerStops() {
+        hear(OTHER);
+        table.add(shard);
+        shard.start();
+        group.lead(FakeGroup.SELF, 3, true);
+
+        assertThat(warningsOfAFailedRegistration(false)).hasSize(1);
+        assertThat(warningsOfAFailedRegistration(true)).isEmpty();
+    }
+
+    private List<ILoggingEvent> warningsOfAFailedRegistration(boolean isClosing) {
+        SlotRegistrar registrar = new SlotRegistrar(table, () -> isClosing);
+        assertThat(registrar.leaderChanged(shard)).isTrue();
+        Logger logger = (Logger) LoggerFactory.getLogger(SlotRegistrar.class);
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.addAppender(log);
+        try {
+            assertThat(registrar.registerAll((slot, address, fence) -> {
+                        throw new CoordinatorException(CoordinatorException.CLOSED, "the client was closed", false);
+                    }))
+                    .isFalse();
+        } finally {
+            logger.detachAppender(log);
+        }
+        // Servers of other tests may log meanwhile.
+        return log.list.stream()
+                .filter(line ->
+                        line.getThreadName().equals(Thread.currentThread().getName()))
+                .toList();
     }
 
     /** Clients can send commands while the first shard map arrives. */
