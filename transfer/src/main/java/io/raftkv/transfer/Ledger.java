@@ -45,7 +45,7 @@ final class Ledger implements AutoCloseable {
         int file = hash(key) % FILES;
         if (outputs[file] == null) {
             files[file] = TemporaryFile.open();
-            outputs[file] = new BufferedOutputStream(Channels.newOutputStream(files[file]), 1 << 15);
+            outputs[file] = new BufferedOutputStream(TemporaryFile.output(files[file]), 1 << 15);
         }
         ValueDigest.Result value = note.value;
         ByteBuffer bytes = ByteBuffer.allocate(FIXED_BYTES + key.length + Long.BYTES * value.laterSums().length)

@@ -3,6 +3,7 @@ package io.raftkv.cli.certs;
 import io.raftkv.net.OwnerOnly;
 import io.raftkv.net.tls.CertificateBuilder;
 import io.raftkv.net.tls.IssuedCertificate;
+import io.raftkv.transfer.file.FileOutput;
 import io.raftkv.transfer.file.WholeFile;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
@@ -156,7 +157,12 @@ public final class CertificateFolder {
         } catch (FileAlreadyExistsException e) {
             throw new IOException(file + " exists and is not replaced; rename it first", e);
         }
-        Files.writeString(file, content);
+        try {
+            FileOutput.naming(file, () -> Files.writeString(file, content));
+        } catch (IOException e) {
+            Files.deleteIfExists(file); // The next attempt would refuse to replace it.
+            throw e;
+        }
     }
 
     /** Replaces a file at once, and keeps its owner, group and permissions. So the services that have read it can read the new one. */

@@ -1,10 +1,10 @@
 package io.raftkv.cli.changes;
 
+import io.raftkv.transfer.file.FileOutput;
 import io.raftkv.transfer.file.WholeFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -27,10 +27,13 @@ final class ChangeOutput implements AutoCloseable {
     /** Null for standard output. */
     private final @Nullable FileChannel file;
 
-    private ChangeOutput(PrintStream standard, @Nullable Path cursorFile, @Nullable FileChannel file) {
+    private final @Nullable Path path;
+
+    private ChangeOutput(PrintStream standard, @Nullable Path cursorFile, @Nullable Path path) throws IOException {
         this.standard = standard;
         this.cursorFile = cursorFile;
-        this.file = file;
+        this.path = path;
+        this.file = path == null ? null : FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
     }
 
     /**
@@ -47,12 +50,9 @@ final class ChangeOutput implements AutoCloseable {
         }
         // Before the lock, which ends when this process closes any channel of the file.
         byte[] missing = stored == null ? new byte[0] : missingIn(path, stored);
-        ChangeOutput out = new ChangeOutput(
-                standard,
-                cursorFile,
-                path == null ? null : FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.APPEND));
+        ChangeOutput out = new ChangeOutput(standard, cursorFile, path);
         try {
-            out.begin(path, stored, missing);
+            out.begin(stored, missing);
             return out;
         } catch (IOException | RuntimeException e) {
             out.close();
@@ -78,7 +78,7 @@ final class ChangeOutput implements AutoCloseable {
         }
     }
 
-    private void begin(@Nullable Path path, @Nullable CursorFile stored, byte[] missing) throws IOException {
+    private void begin(@Nullable CursorFile stored, byte[] missing) throws IOException {
         if (file != null && path != null) {
             if (file.tryLock() == null) {
                 throw new IOException("another process writes to " + path);
@@ -103,14 +103,12 @@ final class ChangeOutput implements AutoCloseable {
     }
 
     private boolean emit(byte[] lines) throws IOException {
-        if (file == null) {
+        if (file == null || path == null) {
             standard.write(lines);
             return !standard.checkError();
         }
-        for (ByteBuffer rest = ByteBuffer.wrap(lines); rest.hasRemaining(); ) {
-            file.write(rest);
-        }
-        file.force(false);
+        FileOutput.of(path, file).write(lines);
+        FileOutput.naming(path, () -> file.force(false));
         return true;
     }
 

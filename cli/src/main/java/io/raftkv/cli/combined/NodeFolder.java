@@ -144,7 +144,9 @@ final class NodeFolder implements AutoCloseable {
     /** Adds the folder and the remedy to the error of a full disk, for which Java has only the words of the system. */
     static Throwable explained(Throwable failure, Path path) {
         String text = FailureText.of(failure);
-        return text.endsWith("No space left on device") || text.endsWith("Disk quota exceeded")
+        boolean isFull = text.endsWith("No space left on device") || text.endsWith("Disk quota exceeded");
+        boolean namesOtherFile = text.contains("/") && !text.contains(path.toString());
+        return isFull && !namesOtherFile
                 ? new IOException(
                         "cannot write to " + path + ": " + text
                                 + "; free some space on its disk, but delete nothing in that folder",

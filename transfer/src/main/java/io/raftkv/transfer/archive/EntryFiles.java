@@ -2,6 +2,7 @@ package io.raftkv.transfer.archive;
 
 import io.raftkv.kvserver.tools.ArchiveStreams;
 import io.raftkv.raft.CommittedEntry;
+import io.raftkv.transfer.file.FileOutput;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.ByteArrayInputStream;
@@ -49,7 +50,7 @@ final class EntryFiles implements Closeable {
         if (out == null || shard != open) {
             close();
             out = new DataOutputStream(new BufferedOutputStream(
-                    Files.newOutputStream(fileOf(shard), StandardOpenOption.CREATE, StandardOpenOption.APPEND)));
+                    FileOutput.open(fileOf(shard), StandardOpenOption.CREATE, StandardOpenOption.APPEND)));
             open = shard;
             shards = Math.max(shards, shard + 1);
         }

@@ -13,6 +13,7 @@ import io.raftkv.protocol.SlotOwners;
 import io.raftkv.protocol.SlotRange;
 import io.raftkv.protocol.SlotSets;
 import io.raftkv.raft.Bytes;
+import io.raftkv.transfer.file.FileOutput;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -155,7 +156,7 @@ public final class Rebuild {
             total += catalog.bytesOf(name);
         }
         for (int shard = 0; shard < bases.shards().size(); shard++) {
-            try (OutputStream out = Files.newOutputStream(base(shard))) {
+            try (OutputStream out = FileOutput.open(base(shard))) {
                 bases.shards().get(shard).copyTo(store, out);
             }
             advance("checking the archive", catalog.bytesOf(names.get(shard)), total);

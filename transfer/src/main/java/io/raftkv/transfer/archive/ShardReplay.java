@@ -11,6 +11,7 @@ import io.raftkv.raft.DurableState;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.StateMachine;
 import io.raftkv.raft.session.SessionMachine;
+import io.raftkv.transfer.file.FileOutput;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
@@ -63,7 +64,7 @@ final class ShardReplay implements Closeable {
 
     void save(Path snapshot) throws IOException {
         try (StateMachine.FrozenState frozen = sessions.freeze();
-                OutputStream out = new BufferedOutputStream(Files.newOutputStream(snapshot))) {
+                OutputStream out = new BufferedOutputStream(FileOutput.open(snapshot))) {
             frozen.writeTo(out);
         }
     }

@@ -3,6 +3,7 @@ package io.raftkv.transfer.backup;
 import io.raftkv.net.OwnerOnly;
 import io.raftkv.transfer.archive.ArchiveStore;
 import io.raftkv.transfer.archive.Catalog;
+import io.raftkv.transfer.file.FileOutput;
 import io.raftkv.transfer.file.WholeFile;
 import java.io.IOException;
 import java.io.InputStream;
@@ -87,7 +88,7 @@ record ArchiveFolder(BackupStore folder) implements ArchiveStore {
         String name;
         try {
             OwnerOnly.createFile(temporary);
-            try (OutputStream out = Files.newOutputStream(temporary)) {
+            try (OutputStream out = FileOutput.open(temporary)) {
                 name = content.writeTo(out);
             }
             WholeFile.finish(temporary, folder.draft(name));

@@ -2,11 +2,11 @@ package io.raftkv.transfer.backup;
 
 import io.raftkv.net.OwnerOnly;
 import io.raftkv.rdb.RdbWriter;
+import io.raftkv.transfer.file.FileOutput;
 import io.raftkv.transfer.file.WholeFile;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,7 +36,7 @@ public final class RdbFile implements AutoCloseable {
         OwnerOnly.createFile(temporary);
         this.channel = FileChannel.open(temporary, StandardOpenOption.WRITE);
         this.identity = identityOf(temporary);
-        this.out = new BufferedOutputStream(Channels.newOutputStream(channel), 1 << 16);
+        this.out = new BufferedOutputStream(FileOutput.of(path, channel), 1 << 16);
         this.writer = new RdbWriter(out, settings());
     }
 
@@ -70,18 +70,15 @@ public final class RdbFile implements AutoCloseable {
     }
 
     void write(byte[] records) throws IOException {
-        try {
-            writer.write(records);
-        } catch (IOException e) {
-            throw new IOException(path + " could not be written: " + e.getMessage(), e);
-        }
+        writer.write(records);
     }
 
     /** Completes the file. Returns its length. */
     public long finish() throws IOException {
         writer.finish();
         out.flush();
-        channel.force(true); // Before the check, so that the rename follows it at once.
+        // Before the check, so that the rename follows it at once.
+        FileOutput.naming(path, () -> channel.force(true));
         if (!hasTemporary()) {
             throw new IOException(path + " was not written, because another command has begun to write it");
         }

@@ -1,8 +1,10 @@
 package io.raftkv.transfer.file;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /** Opens files that have no name, so that nothing remains if the process is killed. */
@@ -15,5 +17,10 @@ public final class TemporaryFile {
                 StandardOpenOption.READ,
                 StandardOpenOption.WRITE,
                 StandardOpenOption.DELETE_ON_CLOSE);
+    }
+
+    /** Returns a stream whose failures name the folder of these files. Closing it closes the file. */
+    public static OutputStream output(FileChannel file) {
+        return FileOutput.of(Path.of(System.getProperty("java.io.tmpdir")).toAbsolutePath(), file);
     }
 }

@@ -32,7 +32,7 @@ public final class WholeFile {
     /** Like {@link #finish(Path)}, for a file whose name was not known before. */
     public static void finish(Path temporary, Path file) throws IOException {
         try (FileChannel content = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
-            content.force(true);
+            FileOutput.naming(file, () -> content.force(true));
         }
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         syncFolderOf(file);
@@ -71,7 +71,7 @@ public final class WholeFile {
         Path temporary = temporary(file);
         Files.deleteIfExists(temporary);
         OwnerOnly.createFile(temporary);
-        Files.writeString(temporary, content);
+        FileOutput.naming(file, () -> Files.writeString(temporary, content));
         finish(file);
     }
 }

@@ -37,11 +37,9 @@ final class PageQueue {
         if (file == null) {
             file = TemporaryFile.open();
         }
-        ByteBuffer bytes = ByteBuffer.wrap(reply.toBytes());
-        while (bytes.hasRemaining()) {
-            file.write(bytes);
-        }
-        lengths.add(bytes.capacity());
+        byte[] bytes = reply.toBytes();
+        TemporaryFile.output(file).write(bytes);
+        lengths.add(bytes.length);
     }
 
     RespValue remove() throws IOException {

@@ -36,7 +36,7 @@ final class DeadlineReset implements Visitor, AutoCloseable {
     DeadlineReset(Visitor next) throws IOException {
         this.next = next;
         file = TemporaryFile.open();
-        out = new DataOutputStream(new BufferedOutputStream(Channels.newOutputStream(file)));
+        out = new DataOutputStream(new BufferedOutputStream(TemporaryFile.output(file)));
     }
 
     /** Reads the cluster, and changes its deadlines. */

@@ -2,6 +2,7 @@ package io.raftkv.transfer.redis;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.raftkv.overview.Json;
+import io.raftkv.transfer.file.FileOutput;
 import io.raftkv.transfer.file.WholeFile;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -130,8 +131,7 @@ final class ImportFolder {
         delete();
         WholeFile.createFolder(folder);
         String head = link.line();
-        try (OutputStream out =
-                new BufferedOutputStream(Files.newOutputStream(WholeFile.temporary(snapshot())), 1 << 16)) {
+        try (OutputStream out = new BufferedOutputStream(FileOutput.open(WholeFile.temporary(snapshot())), 1 << 16)) {
             if (head.startsWith("$EOF:")) {
                 copyUntil(link, head.substring(5).getBytes(StandardCharsets.US_ASCII), out, progress);
             } else if (head.matches("\\$\\d{1,18}")) {

@@ -1,10 +1,10 @@
 package io.raftkv.transfer.redis;
 
+import io.raftkv.transfer.file.FileOutput;
 import io.raftkv.transfer.file.WholeFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -70,10 +70,8 @@ final class ReplicationLog implements AutoCloseable {
     /** Adds bytes. They may be added again if this fails. */
     void append(byte[] bytes, int length) throws IOException {
         FileChannel file = file();
-        long position = end - begin; // A full disk may have stored a part of the same bytes before.
-        for (ByteBuffer rest = ByteBuffer.wrap(bytes, 0, length); rest.hasRemaining(); ) {
-            position += file.write(rest, position);
-        }
+        file.position(end - begin); // A full disk may have stored a part of the same bytes before.
+        FileOutput.of(folder, file).write(bytes, 0, length);
         synchronized (this) {
             end += length;
             notifyAll();
