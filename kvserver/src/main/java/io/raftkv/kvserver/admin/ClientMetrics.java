@@ -28,7 +28,7 @@ final class ClientMetrics {
         metrics.gauge(
                 "raftkv_clients_connected",
                 "Connected clients.",
-                connections.all().size());
+                handler.clientCounts().connectedClients());
         metrics.gauge("raftkv_clients_max", "Allowed number of clients.", connections.max());
         metrics.counter(
                 "raftkv_clients_rejected_total",

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.metrics;
 
+import io.raftkv.protocol.ConfigReport;
 import io.raftkv.resp.CommandObserver;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.RespConnection;
@@ -14,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 final class CommandMeter implements CommandObserver {
     private final CommandSpec command;
     private final int number;
+    /** Whether servers send the command to each other. RKV.CONFIG is not internal, because operators may send it too. */
+    private final boolean isOfServers;
+
     private final CommandStatistics statistics;
     /** Of calls in transactions and scripts. Threads: any. */
     private final LongAdder callsInside = new LongAdder();
@@ -23,6 +27,8 @@ final class CommandMeter implements CommandObserver {
     CommandMeter(CommandSpec command, int number, CommandStatistics statistics) {
         this.command = command;
         this.number = number;
+        this.isOfServers =
+                command.flags().contains("internal") || ConfigReport.COMMAND.equalsIgnoreCase(command.name());
         this.statistics = statistics;
     }
 
@@ -56,9 +62,15 @@ final class CommandMeter implements CommandObserver {
 
     @Override
     public void replied(RespConnection connection, byte[][] args, long nanos, @Nullable String error) {
-        LoopStatistics loop = MeasuredClient.of(connection).statistics();
-        CommandTimes times = loop.of(number);
-        if (error != null && statistics.countError(error)) {
+        MeasuredClient client = MeasuredClient.of(connection);
+        // Errors between servers, such as MOVED after an election, cause a retry, or count at the server of the client.
+        if (isOfServers && (error == null || !CommandStatistics.deniesAccess(error))) {
+            client.countAsServer();
+        } else if (error != null) {
+            statistics.countError(error);
+        }
+        CommandTimes times = client.statistics().of(number);
+        if (error != null && CommandStatistics.isRejection(error)) {
             times.rejected();
             return;
         }

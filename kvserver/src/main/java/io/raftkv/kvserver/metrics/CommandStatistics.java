@@ -42,6 +42,8 @@ public final class CommandStatistics {
             "READONLY",
             "TRYAGAIN");
 
+    private static final Set<String> DENIALS = Set.of("DENIED", "NOAUTH", "NOPERM");
+
     private static final String WRONG_ARITY = "ERR wrong number of arguments for '";
 
     /** Scripts may return any error code. */
@@ -98,12 +100,22 @@ public final class CommandStatistics {
         return loops.computeIfAbsent(loop, created -> new LoopStatistics(meters.size()));
     }
 
-    /** Counts an error, and returns whether the command was refused before its execution. */
-    boolean countError(String error) {
+    private static String codeOf(String error) {
         int end = error.indexOf(' ');
-        String code = end < 0 ? error : error.substring(0, end);
-        countErrors(code, 1);
-        return REJECTIONS.contains(code) || error.startsWith(WRONG_ARITY);
+        return end < 0 ? error : error.substring(0, end);
+    }
+
+    /** Returns whether a command was refused before its execution. */
+    static boolean isRejection(String error) {
+        return REJECTIONS.contains(codeOf(error)) || error.startsWith(WRONG_ARITY);
+    }
+
+    static boolean deniesAccess(String error) {
+        return DENIALS.contains(codeOf(error));
+    }
+
+    void countError(String error) {
+        countErrors(codeOf(error), 1);
     }
 
     private void countErrors(String fullCode, long number) {

@@ -16,6 +16,9 @@ public interface MeasuredClient {
     /** Returns whether the connection has ended, so that no reply can reach the client. */
     boolean isClosed();
 
+    /** The connection has sent a command of servers, so it no longer counts as a client. */
+    void countAsServer();
+
     /** Returns the selected database, as the engine numbers it. */
     int database();
 

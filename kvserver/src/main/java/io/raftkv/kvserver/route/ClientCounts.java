@@ -7,15 +7,22 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Counts for INFO what the clients of a server watch and track. Many clients send INFO when they connect, so it must not ask each connection.
+ * Counts for INFO the clients of a server, and what they watch and track. Many clients send INFO when they connect, so it must not ask each
+ * connection.
  *
  * <p>Threads: any.
  */
 public final class ClientCounts {
+    private final AtomicLong connected = new AtomicLong();
     private final AtomicLong tracking = new AtomicLong();
     private final AtomicLong watching = new AtomicLong();
     /** The number of clients for each key. */
     private final Map<DatabaseKey, Integer> watchers = new ConcurrentHashMap<>();
+
+    /** Returns the number of open connections, without those of other servers. */
+    public long connectedClients() {
+        return connected.get();
+    }
 
     public long trackingClients() {
         return tracking.get();
@@ -27,6 +34,10 @@ public final class ClientCounts {
 
     public int watchedKeys() {
         return watchers.size();
+    }
+
+    void addConnected(int clients) {
+        connected.addAndGet(clients);
     }
 
     void addTracking(int clients) {

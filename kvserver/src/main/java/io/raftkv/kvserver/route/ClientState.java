@@ -117,6 +117,7 @@ public final class ClientState implements MeasuredClient {
     private @Nullable Set<DatabaseKey> countedKeys;
 
     private boolean isCountedAsTracking;
+    private boolean isCountedAsConnected;
 
     public ClientState(
             Port port, Subscriptions subscriptions, LoopStatistics statistics, Account allBytes, ClientCounts counts) {
@@ -135,6 +136,18 @@ public final class ClientState implements MeasuredClient {
     @Override
     public boolean isListening() {
         return isMonitor || !subscriptions.isEmpty() || !waiting.isEmpty() || forwardedCache != null;
+    }
+
+    @Override
+    public void countAsServer() {
+        countConnected(false);
+    }
+
+    public void countConnected(boolean isOn) {
+        if (isOn != isCountedAsConnected) {
+            counts.addConnected(isOn ? 1 : -1);
+            isCountedAsConnected = isOn;
+        }
     }
 
     public static ClientState of(RespConnection connection) {

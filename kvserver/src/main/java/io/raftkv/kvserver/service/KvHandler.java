@@ -16,6 +16,7 @@ import io.raftkv.kvserver.metrics.Monitors;
 import io.raftkv.kvserver.metrics.ServerActivity;
 import io.raftkv.kvserver.pubsub.ChangeNotifier;
 import io.raftkv.kvserver.resources.ServerMemory;
+import io.raftkv.kvserver.route.ClientCounts;
 import io.raftkv.kvserver.route.ClientMessages;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.DisabledGate;
@@ -118,6 +119,10 @@ public final class KvHandler implements RespHandler {
         return activity.connections();
     }
 
+    public ClientCounts clientCounts() {
+        return messages.counts();
+    }
+
     /** Returns what this server knows about the master of the plain port. */
     public Sentinel sentinel() {
         return tools.sentinel();
@@ -170,6 +175,7 @@ public final class KvHandler implements RespHandler {
                 memory.transactions,
                 messages.counts());
         connection.attach(client);
+        client.countConnected(true);
         gate.connected(connection);
         if (port == Port.PLAIN) {
             client.database = PlainDatabases.inEngine(0);
@@ -289,6 +295,7 @@ public final class KvHandler implements RespHandler {
     public void disconnected(RespConnection connection) {
         ClientState client = ClientState.of(connection);
         client.isClosed = true;
+        client.countConnected(false);
         if (client.isMonitor) {
             monitors.remove(connection);
         }

@@ -10,6 +10,7 @@ import io.raftkv.kvserver.engine.DiskStatus;
 import io.raftkv.kvserver.metrics.CommandStatistics;
 import io.raftkv.kvserver.metrics.ProcessFacts;
 import io.raftkv.kvserver.metrics.ServerActivity;
+import io.raftkv.kvserver.route.ClientCounts;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.route.PlainClient;
@@ -64,6 +65,7 @@ final class InfoCommand implements CommandHandler {
             LocalShards shards,
             CommandStatistics statistics,
             ServerActivity activity,
+            ClientCounts counts,
             Port port,
             Supplier<ReplicationRole> roles) {
         this.shards = shards;
@@ -74,8 +76,7 @@ final class InfoCommand implements CommandHandler {
         this.roles = roles;
         this.port = port;
         add("Server", this::server);
-        add("Clients", text -> text.line(
-                        "connected_clients", activity.connections().all().size())
+        add("Clients", text -> text.line("connected_clients", counts.connectedClients())
                 .line("maxclients", activity.connections().max()));
         add("Memory", this::memory);
         add("Persistence", text -> text.line("loading", 0).line("async_loading", 0));
@@ -176,6 +177,7 @@ final class InfoCommand implements CommandHandler {
         }
         text.bytes("used_memory_peak", peak)
                 .line("used_memory_peak_perc", decimals(100.0 * used / Math.max(1, peak), 2) + "%")
+                .line("used_memory_overhead", Math.max(0, used - data))
                 .line("used_memory_dataset", data)
                 .line("used_memory_dataset_perc", decimals(100.0 * Math.min(data, used) / Math.max(1, used), 2) + "%");
         if (resident > 0) {

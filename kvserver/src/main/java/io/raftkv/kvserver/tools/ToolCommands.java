@@ -198,9 +198,9 @@ public final class ToolCommands {
 
     private InfoCommand info(Port port) {
         boolean isCluster = port == Port.CLUSTER;
-        InfoCommand info = new InfoCommand(shards, statistics, activity, port, () -> role(isCluster));
-        info.add("Server", text -> text.line("availability_zone", zone));
         ClientCounts counts = messages.counts();
+        InfoCommand info = new InfoCommand(shards, statistics, activity, counts, port, () -> role(isCluster));
+        info.add("Server", text -> text.line("availability_zone", zone));
         info.add("Clients", text -> text.line(
                         "blocked_clients", info.sum(ShardGroup::blockedRequests) + pause.heldClients())
                 .line("tracking_clients", counts.trackingClients())

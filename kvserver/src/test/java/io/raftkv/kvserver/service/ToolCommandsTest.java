@@ -95,6 +95,40 @@ class ToolCommandsTest {
     }
 
     @Test
+    void anotherServerIsNoClient() throws Exception {
+        RespClient peer = server.client();
+        Patience.get(peer.send("PING"));
+        assertThat(info("clients", "connected_clients")).isEqualTo("2");
+
+        assertThat(Patience.get(peer.send("RKV.CLIENTS", "NOSUCH")).isError()).isTrue();
+        assertThat(Patience.get(peer.send("RKV.CLIENTS", "LIST")).isError()).isFalse();
+        assertThat(info("clients", "connected_clients")).isEqualTo("1");
+        assertThat(info("stats", "total_error_replies")).isEqualTo("0");
+        assertThat(info("errorstats", "errorstat_ERR")).isEmpty();
+        assertThat(info("commandstats", "cmdstat_rkv.clients")).endsWith(",failed_calls=1");
+
+        RespClient starting = server.client();
+        Patience.get(starting.send("RKV.CONFIG"));
+        assertThat(info("clients", "connected_clients")).isEqualTo("1");
+
+        starting.close();
+        peer.close();
+        await().until(() -> call("CLIENT LIST").asText().lines().count() == 1);
+        await().until(() -> info("clients", "connected_clients").equals("1"));
+    }
+
+    @Test
+    void theUsedMemoryIsTheDataAndTheOverhead() throws Exception {
+        call("SET a " + "x".repeat(1_000));
+        await().untilAsserted(() -> {
+            long overhead = Long.parseLong(info("memory", "used_memory_overhead"));
+            assertThat(overhead).isPositive();
+            assertThat(overhead + Long.parseLong(info("memory", "used_memory_dataset")))
+                    .hasToString(info("memory", "used_memory"));
+        });
+    }
+
+    @Test
     void infoReturnsTheSectionsThatAreAskedFor() throws Exception {
         assertThat(call("INFO server KEYSPACE nosuch").asText())
                 .startsWith("# Server\r\n")
