@@ -38,7 +38,7 @@ server() { # number
         "${options[@]}"
 }
 ctl() { "$raftkv" ctl "$@" > ctl.log 2>&1 || fail "ctl $* has failed"; }
-status() { redis-cli -p "741$1" RKV.STATUS | sed -n "/^$2\$/{n;p}"; } # server, field
+status() { redis-cli -p "741$1" RKV.STATUS | sed -n "/^$2\$/{n;p}" | sed -n 1p; } # server, field of its first shard
 find_leader() { for leader in 1 2 3; do ! leads $leader || return 0; done && false; }
 leads() { [ "$(status "$1" state)" = serving ]; } # server
 start_cluster() { # servers, shards, groups as for ctl setup; by default one group
@@ -47,6 +47,12 @@ start_cluster() { # servers, shards, groups as for ctl setup; by default one gro
     local groups=("${@:3}")
     [ $# -gt 2 ] || groups=(1 "$(seq -s , -f :741%g "$1")")
     ctl setup --for 180s "${groups[@]}"
+}
+# A node is a server with its own coordinator node. Node N has the ports 641N for Redis clients and 741N, and the socket server-N.sock.
+cluster_node() { # number
+    mkdir -p "server-$1"
+    start "server-$1" "$raftkv" node --port "641$1" --unixsocket "$work/server-$1.sock" --dir "server-$1" --key-file "$work/cluster.key" \
+        --peers "$(seq -s , -f 127.0.0.1:741%g 3)" --address "127.0.0.1:741$1" "${options[@]}"
 }
 stop_at_once() { # name
     kill -s KILL "${pids[$1]}"
