@@ -159,6 +159,14 @@ def check_keys() -> None:
     expect(partial(scrape, "9"), expected)
 
 
+def check_deadlines() -> None:
+    with connect(3) as client:
+        for hours in range(1, 6):
+            client.set(f"expiring:{hours}", 1, ex=3600 * hours)
+    # Both servers estimate it from samples.
+    expect(lambda: {"hours": round(scrape().get('db_avg_ttl_seconds{db="db3"}', 0) / 3600)}, {"hours": 3})
+
+
 def check_names() -> str:
     names = {name.partition("{")[0] for name in scrape() | scrape("9")}
     if own == "0":
@@ -200,6 +208,7 @@ with connect(0) as redis:
     check_clients()
     check_process()
     check_keys()
+    check_deadlines()
     report = check_names()
     reset()
     check_memory()

@@ -409,6 +409,11 @@ public final class ShardGroup {
         return keyExpiry.expiredKeys();
     }
 
+    /** See {@link KeyExpiry#meanTtlMs}. Threads: any. */
+    public long meanTtlMs(int database) {
+        return keyExpiry.meanTtlMs(database);
+    }
+
     /** Like {@link #expiredKeys}, for the fields of hashes. */
     public long expiredFields() {
         return keyExpiry.expiredFields();

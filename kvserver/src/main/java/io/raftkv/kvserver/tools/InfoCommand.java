@@ -305,12 +305,21 @@ final class InfoCommand implements CommandHandler {
     private void keyspace(Text text, int database, int inEngine) {
         long keys = text.keysElsewhere[2 * database];
         long expiring = text.keysElsewhere[2 * database + 1];
+        long estimated = 0;
+        double ttlSum = 0;
         for (ShardGroup group : isCluster ? new VisibleShards(shards).all() : table.groups()) {
+            long own = group.engine().expiringKeys(inEngine);
+            long ttlMs = group.meanTtlMs(inEngine);
             keys += group.engine().size(inEngine);
-            expiring += group.engine().expiringKeys(inEngine);
+            expiring += own;
+            estimated += ttlMs == 0 ? 0 : own;
+            ttlSum += (double) ttlMs * own;
         }
         if (keys > 0) {
-            text.line("db" + database, "keys=" + keys + ",expires=" + expiring + ",avg_ttl=0");
+            text.line(
+                    "db" + database,
+                    "keys=" + keys + ",expires=" + expiring + ",avg_ttl="
+                            + Math.round(ttlSum / Math.max(1, estimated)));
         }
     }
 

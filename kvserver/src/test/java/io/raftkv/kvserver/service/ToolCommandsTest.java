@@ -95,6 +95,18 @@ class ToolCommandsTest {
     }
 
     @Test
+    void infoEstimatesTheMeanTimeToLive() throws Exception {
+        call("SET lasting value");
+        for (int i = 1; i <= 100; i++) {
+            call("SET key" + i + " value EX " + 1_000 * i);
+        }
+
+        await().untilAsserted(
+                        () -> assertThat(Long.parseLong(info("keyspace", "db0").replaceFirst(".*avg_ttl=", "")))
+                                .isBetween(48_000_000L, 53_000_000L));
+    }
+
+    @Test
     void anotherServerIsNoClient() throws Exception {
         RespClient peer = server.client();
         Patience.get(peer.send("PING"));

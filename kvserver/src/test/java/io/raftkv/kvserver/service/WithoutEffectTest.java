@@ -91,7 +91,7 @@ class WithoutEffectTest {
         String source = Files.readString(
                 Project.ROOT.resolve("kvserver/src/main/java/io/raftkv/kvserver/tools/InfoCommand.java"));
         assertThat(CONSTANT_FIELD.matcher(source).results().map(field -> "INFO " + field.group()))
-                .contains("INFO arch_bits", "INFO avg_ttl")
+                .contains("INFO arch_bits", "INFO state")
                 .isSubsetOf(listed());
     }
 

@@ -33,6 +33,7 @@ public final class KeyExpiry {
     private final ShardStateMachine state;
     private final ClockLead lead;
     private final Rounds rounds;
+    private final MeanDeadlines means = new MeanDeadlines();
     private final AtomicLong expired = new AtomicLong();
     private final AtomicLong expiredFields = new AtomicLong();
     /** The time until the next deadline, as the leader has seen it at its last check. */
@@ -62,6 +63,9 @@ public final class KeyExpiry {
     private long round() {
         dueInMs = Long.MAX_VALUE;
         check();
+        if (!state.hasFailed()) {
+            means.check(state.engine(), group.clusterTimeMs());
+        }
         if (!isTidy || isUnderWay) {
             return CHECK_NANOS;
         }
@@ -117,6 +121,11 @@ public final class KeyExpiry {
     /** Returns the number of keys that this server has removed as a leader. Threads: any. */
     public long expiredKeys() {
         return expired.get();
+    }
+
+    /** Returns the mean time that the keys with a deadline have left, or 0 without an estimate. Threads: any. */
+    public long meanTtlMs(int database) {
+        return means.leftMs(database);
     }
 
     /** See {@link ClockLead#ms}. Only a leader measures it. Threads: any. */
