@@ -5,6 +5,17 @@ set -u
 
 case ${1:--} in -* | *.conf) set -- redis-server "$@" ;; esac
 
+# Valkey's image adds these options, which may have the password.
+case ${1##*/} in redis-server | valkey-server)
+    set -f
+    # shellcheck disable=SC2086 # A list.
+    set -- "$@" ${VALKEY_EXTRA_FLAGS:-}
+    ;;
+esac
+
+# As in Redis's image, other users of the host cannot read the RDB file.
+[ "$(umask)" != 0022 ] || umask 077
+
 as_redis='/usr/bin/setpriv --reuid 999 --regid 999 --clear-groups'
 case "${1##*/} ${2:-} ${3:-}" in
     'raftkv node check') ;; # It changes nothing, and so no owner.
