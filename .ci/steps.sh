@@ -47,3 +47,6 @@ process_tests() {
     rm -f system-tests/target/failsafe-reports/failsafe-summary.xml # Failsafe would add the failures of an earlier run.
     ./mvnw -B -Pbuilt,full -pl system-tests -am "$@" test-compile failsafe:integration-test failsafe:verify
 }
+
+# Packs the jars of the last build. The optimizing compiler would not pay in so short a run.
+build_image() { MAVEN_OPTS="${MAVEN_OPTS:-} -XX:TieredStopAtLevel=1" ./mvnw -B -q -Pbuilt,packages -pl packages -am compile; }

@@ -37,6 +37,30 @@
       <activation><os><arch>aarch64</arch></os></activation>
       <properties><image.architecture>arm64</image.architecture></properties>
     </profile>
+    <profile>
+      <!-- ./mvnw -Pbuilt,packages -pl packages -am compile: only the image, from the jars of the last build. Tests may use these meanwhile. -->
+      <id>built</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution><id>image-root</id><phase>compile</phase></execution>
+              <execution><id>image-classes</id><phase>compile</phase></execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>com.google.cloud.tools</groupId>
+            <artifactId>jib-maven-plugin</artifactId>
+            <executions>
+              <execution><id>image</id><phase>compile</phase></execution>
+              <execution><id>image-for-redis</id><phase>compile</phase></execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
   </profiles>
 
   <build>
