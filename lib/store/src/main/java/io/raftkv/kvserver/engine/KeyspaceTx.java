@@ -483,11 +483,11 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
     private void setTimes(Key key, long deadlineMs, FieldTimes fields) {
         steps.change();
         long oldDue = foundDueMs();
-        if (oldDue != NO_DEADLINE) {
+        long due = Math.min(deadlineMs, fields.firstMs());
+        if (oldDue != NO_DEADLINE && oldDue != due) {
             deadlines.remove(database, oldDue, key);
         }
-        long due = Math.min(deadlineMs, fields.firstMs());
-        if (due != NO_DEADLINE) {
+        if (due != NO_DEADLINE && oldDue != due) {
             deadlines.add(database, due, key);
         }
         long newHead = StoredValue.withTimes(StoredValue.withVersion(head, index), deadlineMs, fields);
