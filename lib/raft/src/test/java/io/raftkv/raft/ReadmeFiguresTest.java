@@ -29,6 +29,10 @@ class ReadmeFiguresTest {
             - With 1 GB and at half of the highest rate, `SET` has a median of %s ms and a p99.9 of %s ms. The longest wait is %s ms.
               It is %s ms while all servers write snapshots, and %s ms during a split.
             - With shards on disk, `SET` has %s times the rate of Kvrocks, and `GET` %s times.
+            - For the same CPU time, one node executes %s of what Valkey does with small values, and %s with large ones: the mean of
+              [all commands](docs/reference/benchmarks.md#each-command). Blocking commands in pipelines are furthest behind.
+            - A poll of an empty queue touches no disk, and has %s of Valkey's rate.
+            - An idle node with a million values of 100 bytes has %s times the memory of Valkey, and %s times with ten million.
             """;
 
     /** One row of a table, with the names of its columns. */
@@ -43,6 +47,14 @@ class ReadmeFiguresTest {
             int ratio = later + columns.subList(later, columns.size()).indexOf("ratio");
             assertThat(ratio).as("a ratio in %s", columns).isGreaterThan(later);
             return String.join(" | ", get(own), get(other), cells.get(ratio));
+        }
+
+        String behind(String column) {
+            return cells.get(indexOf(column) + 1);
+        }
+
+        String inBrackets(String column) {
+            return get(column).replaceAll(".*\\(|\\)", "");
         }
 
         /** Returns the first of p50, p99 and p99.9. */
@@ -69,6 +81,7 @@ class ReadmeFiguresTest {
         String disk = page.substring(page.indexOf("### Shards on disk"));
         Row get = row(page, "`GET`, in flight", "50");
         Row steady = row(page, "`SET`, steady", "half of it.*");
+        Row survey = row(page, "CPU in µs.*", "geometric mean .*");
         String figures = FIGURES.formatted(
                 row(page, "`SET`, in flight", "50").compare("RaftKV", "Valkey + `WAIT`"),
                 row(page, "`SET`, in flight", pipelined).compare("RaftKV", "Valkey + `WAIT`"),
@@ -86,7 +99,12 @@ class ReadmeFiguresTest {
                 row(page, "`SET`, with snapshots", "all servers .*").get("longest wait"),
                 row(page, "`SET`, with a split", "half of the keys .*").get("longest wait"),
                 row(disk, "50 in flight", "`SET`").get("ratio"),
-                row(disk, "50 in flight", "`GET`").get("ratio"));
+                row(disk, "50 in flight", "`GET`").get("ratio"),
+                survey.behind("small"),
+                survey.behind("large"),
+                row(page, "one connection.*", "`RPOP .*").get("ratio"),
+                row(page, "resident MB", "1,000,000 × 100 bytes").inBrackets("idle"),
+                row(page, "resident MB", "10,000,000 × 100 bytes").inBrackets("idle"));
         GeneratedPage.checkPart("README.md", "ReadmeFiguresTest", figures);
     }
 
