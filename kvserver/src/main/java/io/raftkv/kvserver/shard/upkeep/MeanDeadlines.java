@@ -51,8 +51,8 @@ final class MeanDeadlines {
                 }
             }
         } catch (IllegalStateException e) {
-            return 0; // A page on disk is unreadable. The engine keeps that failure, and reports it at the next
-                      // command.
+            // A page on disk is unreadable. The engine keeps that failure, and reports it at the next command.
+            return 0;
         }
         return count == 0 ? 0 : Math.round(sum / count);
     }
