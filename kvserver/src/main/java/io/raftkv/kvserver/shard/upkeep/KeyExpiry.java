@@ -63,7 +63,7 @@ public final class KeyExpiry {
     private long round() {
         dueInMs = Long.MAX_VALUE;
         check();
-        if (!state.hasFailed()) {
+        if (state.engine().expiringKeys() > 0 && !state.hasFailed()) {
             means.check(state.engine(), group.clusterTimeMs());
         }
         if (!isTidy || isUnderWay) {
