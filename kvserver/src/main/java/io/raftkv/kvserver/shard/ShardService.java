@@ -423,7 +423,8 @@ public final class ShardService {
     }
 
     /** See {@link ScriptError}. The log itself refuses a large script whose parts are missing. */
-    private static RespValue marked(Request request, RespValue result) {
+    private RespValue marked(Request request, RespValue logged) {
+        RespValue result = writes.withCause(logged);
         return result.isError() && result != WriteParts.INCOMPLETE && CommandEncoder.isScript(request.kind())
                 ? ScriptError.marked(result)
                 : result;

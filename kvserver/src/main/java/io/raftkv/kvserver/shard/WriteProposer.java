@@ -70,9 +70,7 @@ final class WriteProposer {
         }
         if (takesMemory && group.lacksDiskSpace()) {
             // A held request would delay the deletions behind it.
-            return RespValue.error(
-                    "TRYAGAIN the command was not executed, because shard " + ShardIds.shardOf(group.id())
-                            + " needs a server whose disk is nearly full; delete data or free some space");
+            return RespValue.error("TRYAGAIN the command was not executed, because " + fullDisk());
         }
         eviction.beforeWrite();
         MemoryState room = memoryState();
@@ -143,6 +141,28 @@ final class WriteProposer {
         // Makes the followers report their memory again, even if the group hibernates.
         group.read(Unobserved.INSTANCE);
         return MemoryState.FULL;
+    }
+
+    /** The log refuses a script for a full disk as it does for full memory. Returns the result with the true cause. */
+    RespValue withCause(RespValue result) {
+        if (!group.lacksDiskSpace() || memory.state() != MemoryState.FREE || group.lacksMemory()) {
+            return result;
+        }
+        return result instanceof RespValue.Array unit
+                ? RespValue.array(unit.items().stream().map(this::withDisk).toList())
+                : withDisk(result);
+    }
+
+    private RespValue withDisk(RespValue reply) {
+        return reply.isError() && reply.errorMessage().startsWith(Errors.NO_MEMORY)
+                ? RespValue.error("OOM command not allowed, because " + fullDisk() + "."
+                        + reply.errorMessage().substring(Errors.NO_MEMORY.length()))
+                : reply;
+    }
+
+    private String fullDisk() {
+        return "shard " + ShardIds.shardOf(group.id())
+                + " needs a server whose disk is nearly full; delete data or free some space";
     }
 
     /** Notes that a write was applied. Returns whether writes that wait should be proposed now. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.resp.RespValue;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** A server whose shards have no majority with free disk space. */
@@ -18,9 +19,18 @@ class FullDiskTest {
                     .contains("TRYAGAIN", "delete data or free some space");
             assertThat(server.call("GET", "{k}1")).isEqualTo(RespValue.bulk("a"));
             assertThat(server.call("DEL", "{k}1")).isEqualTo(RespValue.integer(1));
-            assertThat(server.call("EVAL", "return redis.call('set', KEYS[1], 'c')", "1", "{k}1")
-                            .isError())
-                    .isTrue();
+            String adds = "return redis.call('set', KEYS[1], 'c')";
+            for (String script : List.of(adds, "#!lua\n" + adds)) {
+                assertThat(server.call("EVAL", script, "1", "{k}1").errorMessage())
+                        .contains("disk is nearly full")
+                        .doesNotContain("maxmemory");
+                server.call("MULTI");
+                server.call("DEL", "{k}3");
+                server.call("EVAL", script, "1", "{k}1");
+                assertThat(server.call("EXEC").toString())
+                        .contains("disk is nearly full")
+                        .doesNotContain("maxmemory");
+            }
             assertThat(server.call("EVAL", "return redis.call('del', KEYS[1])", "1", "{k}1"))
                     .isEqualTo(RespValue.integer(0));
             String session = server.call("RKV.SESSION", "OPEN", "{k}2").asText();
