@@ -64,9 +64,15 @@ class PlantedSplitBugsTest {
     }
 
     @Tag("full")
+    @Test
+    void theSimulationOfTransactionsFindsOne() throws Exception {
+        search("parts-execute-at-once", AcrossRun.class, 1);
+    }
+
+    @Tag("full")
+    @Tag("soak")
     @ParameterizedTest
     @CsvSource({
-        "parts-execute-at-once, 1",
         "read-has-one-round, 5",
         "read-ignores-locks, 1",
         "refused-write-is-overtaken, 11",
