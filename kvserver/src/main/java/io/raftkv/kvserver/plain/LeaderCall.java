@@ -5,6 +5,7 @@ import io.raftkv.kvserver.apply.WriteStops;
 import io.raftkv.kvserver.cluster.PeerConnector;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.metrics.MeasuredClient;
+import io.raftkv.kvserver.shard.FullDiskText;
 import io.raftkv.protocol.ErrorCode;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftException;
@@ -103,6 +104,9 @@ abstract class LeaderCall extends RetriedCall {
 
     /** Returns whether the client should get an error that names the remedy, before its own time-out hides it. */
     private boolean needsOperator(RespValue error) {
+        if (!mayBeDone() && FullDiskText.isRefusal(error)) {
+            return true; // The leader has already waited. Further attempts would delay the deletions of the client.
+        }
         if (mayBeDone() || !ShardTable.isAboutHeap(error) && !PeerConnector.isAboutRoom(error.errorMessage())) {
             lacksSinceNanos = OptionalLong.empty();
             return false;

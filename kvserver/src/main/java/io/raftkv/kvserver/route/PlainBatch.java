@@ -13,6 +13,7 @@ import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.plain.ShardClient;
 import io.raftkv.kvserver.pubsub.PlainCache;
+import io.raftkv.kvserver.shard.FullDiskText;
 import io.raftkv.protocol.ErrorCode;
 import io.raftkv.protocol.ScriptError;
 import io.raftkv.protocol.StopText;
@@ -251,7 +252,10 @@ final class PlainBatch {
         } else if (ScriptDigests.isMissing(result)) {
             repeatWithScripts(count);
             return;
-        } else if (count > 1 && (result.equals(Errors.NO_MEMORY_REPLY) || StopText.isRefusal(result))) {
+        } else if (count > 1
+                && (result.equals(Errors.NO_MEMORY_REPLY)
+                        || FullDiskText.isRefusal(result)
+                        || StopText.isRefusal(result))) {
             narrow(count, 1); // Some of the commands may need no memory, or only read.
         } else if (count > 1 && shared.contains(commands.get(ended).database()) && isRefusal(result)) {
             narrow(count, count / 2); // One command has ended the whole transaction.

@@ -70,7 +70,7 @@ final class WriteProposer {
         }
         if (takesMemory && group.lacksDiskSpace()) {
             // A held request would delay the deletions behind it.
-            return RespValue.error("TRYAGAIN the command was not executed, because " + fullDisk());
+            return FullDiskText.refusal(ShardIds.shardOf(group.id()));
         }
         eviction.beforeWrite();
         MemoryState room = memoryState();
@@ -155,14 +155,9 @@ final class WriteProposer {
 
     private RespValue withDisk(RespValue reply) {
         return reply.isError() && reply.errorMessage().startsWith(Errors.NO_MEMORY)
-                ? RespValue.error("OOM command not allowed, because " + fullDisk() + "."
-                        + reply.errorMessage().substring(Errors.NO_MEMORY.length()))
+                ? RespValue.error("OOM command not allowed, because " + FullDiskText.of(ShardIds.shardOf(group.id()))
+                        + "." + reply.errorMessage().substring(Errors.NO_MEMORY.length()))
                 : reply;
-    }
-
-    private String fullDisk() {
-        return "shard " + ShardIds.shardOf(group.id())
-                + " needs a server whose disk is nearly full; delete data or free some space";
     }
 
     /** Notes that a write was applied. Returns whether writes that wait should be proposed now. */

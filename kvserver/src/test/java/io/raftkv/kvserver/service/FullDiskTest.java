@@ -1,11 +1,15 @@
 package io.raftkv.kvserver.service;
 
+import static io.raftkv.kvserver.service.RawClient.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.resp.RespValue;
+import io.raftkv.testkit.Patience;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A server whose shards have no majority with free disk space. */
 class FullDiskTest {
@@ -39,6 +43,38 @@ class FullDiskTest {
 
             server.groups.forEach(group -> group.lackDiskSpace(false));
             assertThat(server.call("SET", "{k}1", "c")).isEqualTo(RespValue.ok());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void thePlainPortRefusesOnlyTheCommandsThatAddData(boolean isShared) throws Exception {
+        try (FakeServer server = new FakeServer(2, new Limits(1024, 1024), 8 << 20);
+                RawClient client = new RawClient("RaftKV", server.plainPort(), 2)) {
+            if (isShared) {
+                assertThat(server.call("RKV.SHARE", "0", "SHARE").isError()).isFalse();
+            }
+            client.call("MSET", "a", "1", "b", "2", "c", "kept");
+            client.call("RPUSH", "l", "element");
+            server.groups.forEach(group -> group.lackDiskSpace(true));
+
+            List<RawReply> replies = client.exchange(List.of(
+                    command("DEL", "a"),
+                    command("SET", "c", "new"),
+                    command("GET", "c"),
+                    command("MSET", "a", "new", "b", "new"),
+                    command("BLMOVE", "l", "l", "LEFT", "RIGHT", "0"),
+                    command("DEL", "b")));
+
+            for (int refused : List.of(1, 3, 4)) {
+                assertThat(replies.get(refused).toString()).contains("TRYAGAIN", "delete data or free some space");
+            }
+            assertThat(replies.get(2).toString()).contains("kept");
+            assertThat(Patience.get(server.plainClient().send("EXISTS", "a", "b")))
+                    .isEqualTo(RespValue.integer(0));
+
+            server.groups.forEach(group -> group.lackDiskSpace(false));
+            assertThat(client.call("MSET", "a", "1", "b", "2").toString()).contains("OK");
         }
     }
 }
