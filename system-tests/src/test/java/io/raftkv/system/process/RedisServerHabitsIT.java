@@ -43,6 +43,7 @@ class RedisServerHabitsIT {
                         "PORT=" + FreePorts.next(),
                         "CLI=" + Path.of(Peer.REDIS_8.program()).resolveSibling("redis-cli"),
                         "RAFTKV_JAVA_OPTS=" + JavaOptions.ofThisTest(),
+                        "CORES=" + JavaOptions.cores(),
                         "bash",
                         "-c",
                         PRELUDE + script));
@@ -207,7 +208,7 @@ class RedisServerHabitsIT {
     void aSplitWaitsForItsFiles() throws Exception {
         assertThat(run("""
                 node() { ulimit -n $1; exec raftkv node --address 127.0.0.1:$NODE --port $PORT --engine rocksdb --shards 16 2>log; }
-                least=$((176 + 4 * $(nproc) + 288 + 64))
+                least=$((176 + 4 * CORES + 288 + 64))
                 node $least &
                 await 'grep -qs dashboard log'
                 timeout 120 raftkv ctl split 0 >/dev/null 2>&1 &
@@ -228,7 +229,7 @@ class RedisServerHabitsIT {
                 raftkv node --key-file key --address 127.0.0.1:$NODE --port $PORT --shards 18 2>log &
                 await 'grep -qs dashboard log'
                 for i in 1 2; do
-                    (ulimit -n $((176 + 4 * $(nproc) + 288 + 64)); exec raftkv node --join 127.0.0.1:$NODE --key-file key --data data$i \\
+                    (ulimit -n $((176 + 4 * CORES + 288 + 64)); exec raftkv node --join 127.0.0.1:$NODE --key-file key --data data$i \\
                         --engine rocksdb --address 127.0.0.1:${NODES[i]} --port ${PORTS[i]} 2>>log) &
                 done
                 is_full() { "$CLI" -p ${PORTS[$1]} INFO disk 2>&1 | grep -q disk_shards:16; }
@@ -252,7 +253,7 @@ class RedisServerHabitsIT {
         assertThat(run(threeNodes() + """
                 peers=$(printf '127.0.0.1:%s\\n' ${NODES[@]} | paste -sd ,)
                 for i in 0 1 2; do
-                    (ulimit -n $((392 + 4 * $(nproc))); exec raftkv node --peers $peers --key-file key --data data$i --shards 8 --shared-database 0 \\
+                    (ulimit -n $((392 + 4 * CORES)); exec raftkv node --peers $peers --key-file key --data data$i --shards 8 --shared-database 0 \\
                         --address 127.0.0.1:${NODES[i]} --port ${PORTS[i]} 2>>log) &
                 done
                 leads() { "$CLI" -p $1 INFO raft 2>&1 | tr -d '\\r' | xargs | grep -q 'raft_leads:[23] .*raft_shared_database:0'; }
@@ -272,7 +273,7 @@ class RedisServerHabitsIT {
 
     @ParameterizedTest
     @Tag("soak")
-    @ValueSource(strings = {"engine=memory files=256", "engine=rocksdb files=$((560 + 4 * $(nproc)))"})
+    @ValueSource(strings = {"engine=memory files=256", "engine=rocksdb files=$((560 + 4 * CORES))"})
     void clientsLeaveANodeItsOwnFiles(String variables) throws Exception {
         assertThat(run(variables + "\n" + """
                 (ulimit -n $files; exec raftkv node --engine $engine --address 127.0.0.1:$NODE --port $PORT 2>log) &
