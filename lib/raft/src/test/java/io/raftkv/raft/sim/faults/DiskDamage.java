@@ -1,5 +1,6 @@
 package io.raftkv.raft.sim.faults;
 
+import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.sim.RunCounters;
 import io.raftkv.raft.sim.RunSettings;
 import io.raftkv.raft.sim.cluster.SimServer;
@@ -102,8 +103,11 @@ public final class DiskDamage {
     }
 
     private boolean isSound(SimServer server) {
+        return isSoundAsMember(server) && !server.node().isRecovering();
+    }
+
+    private boolean isSoundAsMember(SimServer server) {
         return server.isUp()
-                && !server.node().isRecovering()
                 && copies.hasAllEpochs(server)
                 && LongStream.rangeClosed(1, settings.groups()).allMatch(group -> isSound(server, group));
     }
@@ -115,12 +119,14 @@ public final class DiskDamage {
                 .flatMap(other -> other.node().group(group).status().configuration().members().stream())
                 .anyMatch(member -> member.server() == server.id());
         boolean isMarked = server.disk().durableNames("recovery").contains(String.format("%016x", group));
-        return !isMember || (!isMarked && server.node().group(group) != null);
+        RaftGroup open = server.node().group(group);
+        return !isMember || (!isMarked && open != null && !open.status().isRecovering());
     }
 
+    /** A replica whose invitation was truncated has never been a member. It waits, and no leader sends it anything. */
     public boolean isRepaired() {
         damaged.removeIf(id -> isSound(servers.get(id - 1)));
-        return damaged.isEmpty();
+        return damaged.stream().allMatch(id -> isSoundAsMember(servers.get(id - 1)));
     }
 
     /** Flips some bits on the disk of a stopped server. */
