@@ -274,7 +274,7 @@ abstract class SequenceComparison {
                 for (int j = 0; j < queued.size(); j++) {
                     compare(
                             queued.get(j),
-                            queued.subList(0, j + 1),
+                            upTo(queued, j),
                             first.items().get(j),
                             second.items().get(j),
                             differences);
@@ -287,6 +287,15 @@ abstract class SequenceComparison {
             compare(command, commands.subList(0, i + 1), first, second, differences);
         }
         return differences;
+    }
+
+    /** Returns the commands of a transaction up to an index. A first line shows whether a later command loads a script. */
+    private static List<Generated> upTo(List<Generated> queued, int last) {
+        List<Generated> commands = new ArrayList<>(queued.subList(0, last + 1));
+        if (queued.stream().skip(last + 1).anyMatch(later -> later.toString().matches("(?is)SCRIPT LOAD .*"))) {
+            commands.add(0, plain("LATER", "SCRIPT", "LOAD"));
+        }
+        return commands;
     }
 
     private void compare(

@@ -365,6 +365,12 @@ public final class ModelEngine implements Engine {
         }
 
         @Override
+        public FieldTimes fieldTimes(Key key) {
+            Value value = keys.get(key);
+            return value == null ? FieldTimes.NONE : value.fields;
+        }
+
+        @Override
         public boolean hasPassed(long deadlineMs) {
             ahead |= deadlineMs <= timeMs && deadlineMs > lastTimeMs;
             return deadlineMs <= timeMs;
