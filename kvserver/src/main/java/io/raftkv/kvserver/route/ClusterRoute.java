@@ -98,7 +98,10 @@ public final class ClusterRoute implements Route {
         } else {
             ShardRead read =
                     new DataRead(command, new Args(args, level).withKey(command.firstKey(args), keys[0]), statistics);
-            ShardTask task = ShardTask.read(keys, notifier.observed(client.tracked, keys, read));
+            ShardRead observed = notifier.observed(client.tracked, keys, read);
+            ShardTask task = command.usesSlot()
+                    ? ShardTask.readShard(keys[0].hashSlot(), 0, observed)
+                    : ShardTask.read(keys, observed);
             if (replica != null) {
                 replicas.read(
                         new Queued(0, command, args), command.readsOnlyData() ? task.atAnyReplica() : task, reply);

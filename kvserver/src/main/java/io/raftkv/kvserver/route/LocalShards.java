@@ -91,6 +91,7 @@ public final class LocalShards {
         } else {
             Delivery request = inOrder(write.toTask(), reply);
             request.insteadOfRedirection(forwarding);
+            request.setUsesSlot(write.usesSlot());
             request.submit();
         }
     }

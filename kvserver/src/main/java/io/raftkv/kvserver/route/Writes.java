@@ -67,12 +67,13 @@ public final class Writes {
         if (turn == null) {
             boolean needsMemory = keys.length > 0 && command.needsMemory();
             Encoder encoder = () -> CommandEncoder.encode(command, level, args, limits);
-            return new ShardWrite(ShardTask.BY_SLOT, slot, keys, size, needsMemory, null, encoder);
+            return new ShardWrite(ShardTask.BY_SLOT, slot, keys, command.usesSlot(), size, needsMemory, null, encoder);
         }
         long session = numberOf(turn);
         Encoder encoder =
                 () -> CommandEncoder.encodeOnce(command, level, args, limits, session, turn.sequence, turn.ackedBelow);
-        return new ShardWrite(turn.session.shard(), slot, keys, size, command.needsMemory(), null, encoder);
+        return new ShardWrite(
+                turn.session.shard(), slot, keys, command.usesSlot(), size, command.needsMemory(), null, encoder);
     }
 
     /** Returns a command that is executed when its keys have something for it. */
@@ -91,7 +92,7 @@ public final class Writes {
                 () -> CommandEncoder.pipelineOnce(level, isInOneDatabase(), commands, limits, session, turn.sequence);
         RequestSize size =
                 commands.size() == 1 ? RequestSize.of(commands.get(0).args()) : RequestSize.of(List.of(), commands);
-        return new ShardWrite(shard, slot, ShardWrite.NO_KEYS, size, needsMemory(commands), null, encoder);
+        return new ShardWrite(shard, slot, ShardWrite.NO_KEYS, true, size, needsMemory(commands), null, encoder);
     }
 
     /**
@@ -110,7 +111,9 @@ public final class Writes {
                 : () -> CommandEncoder.transactionOnce(
                         level, isInOneDatabase(), versions(shard, watched), commands, limits, session, turn.sequence);
         Key[] keys = turn != null || size.isLarge() ? ShardWrite.NO_KEYS : keysOf(watched, commands);
-        return new ShardWrite(shard, slot, keys, size, needsMemory(commands), null, encoder);
+        boolean usesSlot = keys.length == 0
+                || commands.stream().anyMatch(queued -> queued.command().usesSlot());
+        return new ShardWrite(shard, slot, keys, usesSlot, size, needsMemory(commands), null, encoder);
     }
 
     /**
@@ -152,6 +155,7 @@ public final class Writes {
                 shard,
                 ShardTask.NO_SLOT,
                 ShardWrite.NO_KEYS,
+                true,
                 RequestSize.of(part.watched(), part.commands()),
                 needsMemory(part.commands()),
                 new KeyUse(part.footprint(), shard != part.terms().home(), mayWait),

@@ -45,6 +45,7 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
     private @Nullable RespValue value;
 
     private boolean holdsClient;
+    private boolean usesSlot;
 
     /** Null if the client gets a redirection. */
     private @Nullable Forwarding forwarding;
@@ -81,6 +82,15 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
     /** Sets a task that gets the reply elsewhere if the shard replies MOVED or WRONGSHARD. The request keeps its place in the order meanwhile. */
     public void insteadOfRedirection(@Nullable Forwarding forward) {
         forwarding = forward;
+    }
+
+    public void setUsesSlot(boolean isSo) {
+        usesSlot = isSo;
+    }
+
+    @Override
+    public boolean usesSlot() {
+        return usesSlot;
     }
 
     /** Submits the request. If it may wait for its keys, its client executes no further command before the reply. */

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.shard.delivery;
 
+import io.raftkv.kvserver.engine.Position;
 import io.raftkv.protocol.SlotOwners;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayDeque;
@@ -12,6 +13,8 @@ import org.jspecify.annotations.Nullable;
  * writes of the same key, and a write waits for earlier reads. The log orders the writes, and reads need no order. So nearly
  * all requests start at once.
  *
+ * <p>A script can write keys of its hash slot that it does not name. So it counts as a write of each key in the slot.
+ *
  * <p>A request without keys reads whole shards. It is a barrier: it waits for all earlier requests, and all later requests wait for
  * it.
  *
@@ -22,6 +25,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PipelineOrder {
     private static final long[] NO_KEYS = {};
+
+    /** With a hash slot added, a position beyond all keys. It counts the running reads of the slot, and the writes that use all of it. */
+    private static final long SLOT = Position.END;
+    /** The same, for all items of the slot that wait. */
+    private static final long SLOT_QUEUE = Position.END + Position.firstOf(1);
 
     private final KeyConflicts pending = new KeyConflicts();
     /** Items that must wait, in their order. */
@@ -51,6 +59,11 @@ public final class PipelineOrder {
         long[] positions();
 
         boolean isWrite();
+
+        /** Returns whether this write can reach further keys of its hash slot. */
+        default boolean usesSlot() {
+            return false;
+        }
 
         /** Starts the request. Threads: the loop of the connection. */
         void start();
@@ -104,7 +117,7 @@ public final class PipelineOrder {
             launch(item);
         } else {
             barriers += item.isBarrier() ? 1 : 0;
-            mark(item, KeyConflicts.WAIT);
+            markWaiting(item, KeyConflicts.WAIT);
             waiting.add(item);
         }
     }
@@ -164,7 +177,7 @@ public final class PipelineOrder {
     /** Ends an item. Must be called once for each started item. */
     void finished(Item item) {
         running--;
-        mark(item, item.isWrite() ? -KeyConflicts.WRITE : -KeyConflicts.READ);
+        markRunning(item, item.isWrite() ? -KeyConflicts.WRITE : -KeyConflicts.READ);
         if (item.isBarrier()) {
             barriers--;
             barrier = null;
@@ -201,7 +214,7 @@ public final class PipelineOrder {
     public void close() {
         endWaiting(RespValue.nil());
         for (Item item = waiting.poll(); item != null; item = waiting.poll()) {
-            mark(item, -KeyConflicts.WAIT);
+            markWaiting(item, -KeyConflicts.WAIT);
             item.abandon();
         }
     }
@@ -214,7 +227,7 @@ public final class PipelineOrder {
         try {
             for (Item head = waiting.peek(); head != null && mayStartFirst(head); head = waiting.peek()) {
                 waiting.remove();
-                mark(head, -KeyConflicts.WAIT);
+                markWaiting(head, -KeyConflicts.WAIT);
                 launch(head);
             }
         } finally {
@@ -237,16 +250,42 @@ public final class PipelineOrder {
                 return false;
             }
         }
-        return true;
+        long inSlot = pending.get(SLOT + slotOf(item));
+        if (countWaiting
+                && KeyConflicts.hasWaiting(item.usesSlot() ? pending.get(SLOT_QUEUE + slotOf(item)) : inSlot)) {
+            return false;
+        }
+        return write ? !item.usesSlot() || !KeyConflicts.hasReads(inSlot) : !KeyConflicts.hasWrites(inSlot);
+    }
+
+    private static int slotOf(Item item) {
+        return Position.hashSlotOf(item.positions()[0]);
     }
 
     private void launch(Item item) {
         running++;
-        mark(item, item.isWrite() ? KeyConflicts.WRITE : KeyConflicts.READ);
+        markRunning(item, item.isWrite() ? KeyConflicts.WRITE : KeyConflicts.READ);
         barrier = item.isBarrier() ? item : barrier;
         item.start();
         if (endOfWaiting != null) {
             item.endWaiting(endOfWaiting);
+        }
+    }
+
+    private void markRunning(Item item, long change) {
+        mark(item, change);
+        if (!item.isBarrier() && (item.usesSlot() || !item.isWrite())) {
+            pending.add(SLOT + slotOf(item), change);
+        }
+    }
+
+    private void markWaiting(Item item, long change) {
+        mark(item, change);
+        if (!item.isBarrier()) {
+            pending.add(SLOT_QUEUE + slotOf(item), change);
+            if (item.usesSlot()) {
+                pending.add(SLOT + slotOf(item), change);
+            }
         }
     }
 

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param shard see {@link ShardTask}
  * @param keys all in {@code hashSlot}; none if the write must wait for all earlier commands of its connection
+ * @param usesSlot whether the write can reach further keys of the hash slot
  * @param takesMemory whether the write is refused above {@code maxmemory}
  * @param keyUse see {@link ShardTask}
  */
@@ -21,6 +22,7 @@ public record ShardWrite(
         int shard,
         int hashSlot,
         Key[] keys,
+        boolean usesSlot,
         RequestSize size,
         boolean takesMemory,
         @Nullable KeyUse keyUse,

@@ -2,6 +2,7 @@ package io.raftkv.kvserver.shard.delivery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftkv.kvserver.engine.Position;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -20,6 +21,7 @@ class PipelineOrderTest {
         private final String name;
         private final boolean write;
         private final long[] positions;
+        private boolean usesSlot;
 
         Step(String name, boolean write, long... positions) {
             this.name = name;
@@ -35,6 +37,11 @@ class PipelineOrderTest {
         @Override
         public boolean isWrite() {
             return write;
+        }
+
+        @Override
+        public boolean usesSlot() {
+            return usesSlot;
         }
 
         @Override
@@ -59,6 +66,12 @@ class PipelineOrderTest {
 
     private Step write(String name, long... positions) {
         return submit(new Step(name, true, positions));
+    }
+
+    private Step script(String name, long position) {
+        Step step = new Step(name, true, position);
+        step.usesSlot = true;
+        return submit(step);
     }
 
     private Step submit(Step step) {
@@ -99,6 +112,31 @@ class PipelineOrderTest {
         order.finished(write);
         assertThat(startedNames()).isEqualTo("r w late");
         order.finished(late);
+    }
+
+    @Test
+    void aScriptIsAWriteOfEachKeyInItsSlotAndOfNoOther() {
+        Step read = read("r", 1);
+        Step script = script("s", 2);
+        write("w", 3);
+        read("late", 4);
+        script("elsewhere", Position.firstOf(1));
+        assertThat(startedNames()).isEqualTo("r elsewhere");
+        order.finished(read);
+        assertThat(startedNames()).isEqualTo("r elsewhere s w");
+        order.finished(script);
+        assertThat(startedNames()).isEqualTo("r elsewhere s w late");
+    }
+
+    @Test
+    void aScriptOvertakesNoWaitingRequestOfItsSlot() {
+        Step write = write("w", 1);
+        Step read = read("r", 1);
+        script("s", 2);
+        order.finished(write);
+        assertThat(startedNames()).isEqualTo("w r");
+        order.finished(read);
+        assertThat(startedNames()).isEqualTo("w r s");
     }
 
     @Test

@@ -43,8 +43,7 @@ public record Footprint(List<Key> keys, BitSet slots, boolean isWhole) {
         for (Queued queued : commands) {
             CommandSpec spec = queued.command().spec();
             isWhole |= spec.name().equals("flushdb");
-            // These reach further keys of their slot.
-            boolean usesSlot = queued.command().isScript() || spec.name().startsWith("sort");
+            boolean usesSlot = queued.command().usesSlot();
             for (int place : spec.keys(queued.args())) {
                 if (usesSlot) {
                     slots.set(KeySlot.of(queued.args()[place]));

@@ -323,6 +323,11 @@ public final class Command {
         return isScript;
     }
 
+    /** Returns whether the command can reach further keys of its hash slot, which it does not name. */
+    public boolean usesSlot() {
+        return isScript || spec.name().startsWith("sort");
+    }
+
     public boolean isWrite() {
         return read == null;
     }
