@@ -118,9 +118,9 @@ final class FakeServer implements AutoCloseable {
     }
 
     /** Creates a server with one shard, which may use the whole heap. Without a disk, the pages are in memory. */
-    static FakeServer large(@Nullable Disk disk) throws Exception {
+    static FakeServer large(int maxValueBytes, @Nullable Disk disk) throws Exception {
         long heap = Runtime.getRuntime().maxMemory();
-        return new FakeServer(1, new Limits(1024, 8 << 20), new ServerMemory(heap, heap), OTHER, disk);
+        return new FakeServer(1, new Limits(1024, maxValueBytes), new ServerMemory(heap, heap), OTHER, disk);
     }
 
     private FakeServer(int shards, Limits limits, ServerMemory memory, HostPort other, @Nullable Disk disk)

@@ -28,7 +28,7 @@ class FullHeapTest {
 
     @BeforeEach
     void start() throws Exception {
-        server = FakeServer.large(null);
+        server = FakeServer.large(8 << 20, null);
         ledger = server.memory.ledger();
     }
 

@@ -58,6 +58,8 @@ class LargeValuesTest {
             Set.of("delex", "delifeq", "digest", "rkv.bigkeys", "rkv.extend", "rkv.replay");
 
     private static final int CACHE_BYTES = 32 << 20;
+    /** As for a server with a heap of 1 GB. A unit with a million elements in each command is larger than one entry. */
+    private static final int MAX_VALUE_BYTES = 32 << 20;
 
     private enum Server {
         /** At the port for clients without cluster support. */
@@ -157,10 +159,11 @@ class LargeValuesTest {
 
     private int start(Server server) throws Exception {
         if (server == Server.MEMORY) {
-            return open(FakeServer.large(null)).plainPort();
+            return open(FakeServer.large(MAX_VALUE_BYTES, null)).plainPort();
         }
         ShardStores stores = open(new ShardStores(folder.resolve("shards"), CACHE_BYTES));
-        return open(FakeServer.large(rest -> stores.open(1, rest))).port();
+        return open(FakeServer.large(MAX_VALUE_BYTES, rest -> stores.open(1, rest)))
+                .port();
     }
 
     private void compare(

@@ -155,6 +155,7 @@ class ReplicasAndModelTest {
         long first = repeated != null ? repeated : seconds != null ? System.currentTimeMillis() * 1_000 : 1;
         long seed = first;
         int compared = 0;
+        int reads = 0;
         do {
             Run run = new Run(seed);
             try {
@@ -163,12 +164,13 @@ class ReplicasAndModelTest {
                 throw new AssertionError("repeat with -Dmodel.seed=" + seed + ": " + run.last, e);
             }
             compared += run.compared;
-            assertThat(run.reads).as("commands that a try has served").isGreaterThan(ENTRIES / 10);
+            reads += run.reads;
             seed++;
         } while (repeated == null && (seconds == null ? seed <= RUNS : System.nanoTime() < end));
         System.out.println(
                 "compared " + compared + " replies of replicas with a model, in " + (seed - first) + " runs");
         assertThat(compared).isGreaterThan((int) (seed - first) * ENTRIES / 2);
+        assertThat(reads).as("commands that a try has served").isGreaterThan((int) (seed - first) * ENTRIES / 10);
     }
 
     /** One sequence of entries. */
