@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftkv.testkit.LargeCommand;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -32,6 +33,7 @@ final class LargeClient implements AutoCloseable {
 
     LargeClient(String server, int port) throws IOException {
         client = new RawClient(server, port, 2);
+        client.waitUpTo(Duration.ofMinutes(10)); // With a million elements, Redis too needs many seconds for a unit.
         digests = new ReplyDigests(client.input());
     }
 

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -41,6 +42,10 @@ final class RawClient implements AutoCloseable {
             }
         }
         out.writeTo(socket.getOutputStream());
+    }
+
+    void waitUpTo(Duration time) throws IOException {
+        socket.setSoTimeout((int) time.toMillis());
     }
 
     /** Returns the bytes of the replies, for those that are too large for {@link #receive}. */
