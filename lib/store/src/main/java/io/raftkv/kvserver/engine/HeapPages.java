@@ -10,7 +10,8 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <ul>
  *   <li>All bytes of these pages were written before the freeze, and the freeze happens before the hand-over to the reader.
- *   <li>The reader releases a page after its last read: it passes the page, or it closes the state. Nobody writes to the page before that.
+ *   <li>Nobody writes to a page before the reader has released it. The reader releases a page only after the last read of that page.
+ *       To release it, the reader passes the page or closes the state.
  *       Other slots of the same array may change meanwhile: Java never mixes up neighbouring bytes.
  *   <li>The array of a slab stays at its number while one of its slots is in use. {@link Slabs} publishes a larger table of arrays only
  *       when the table is complete. So each table that the reader can see contains these arrays.
