@@ -127,6 +127,7 @@ public final class Command {
     private final @Nullable Blocking blocking;
     private final KeyEvents.Reporter events;
     private final boolean isScript;
+    private final boolean usesSlot;
     private final boolean isCountedRead;
     private final boolean needsMemory;
 
@@ -152,6 +153,7 @@ public final class Command {
         this.isCountedRead =
                 read != null && spec.flags().contains("readonly") && (spec.firstKey() > 0 || spec.finder() != null);
         this.isScript = spec.group().equals("scripting");
+        this.usesSlot = isScript || spec.name().startsWith("sort");
         this.needsMemory = spec.flags().contains("denyoom");
     }
 
@@ -325,7 +327,7 @@ public final class Command {
 
     /** Returns whether the command can reach further keys of its hash slot, which it does not name. */
     public boolean usesSlot() {
-        return isScript || spec.name().startsWith("sort");
+        return usesSlot;
     }
 
     public boolean isWrite() {
