@@ -46,7 +46,9 @@ final class PlainBatch {
     private final SharedDatabase shared;
     private final Sender sender;
     private final ShardClient shard;
+    /** The commands that have no reply yet. */
     private final List<Queued> commands = new ArrayList<>();
+
     private final List<Reply> replies = new ArrayList<>();
     private long bytes;
 
@@ -61,12 +63,10 @@ final class PlainBatch {
     /** The number of the last command among all of its client. */
     private long last;
 
-    /** The number of commands that have their reply. */
-    private int ended;
-    /** The commands before {@link #narrowUntil} travel in requests of at most this size. */
+    /** The first {@link #narrowCount} commands travel in requests of at most this size. */
     private int narrowSize;
 
-    private int narrowUntil;
+    private int narrowCount;
     /** The most commands of a request. Those behind large replies are not executed, and would travel again and again. */
     private int window = MAX_COMMANDS;
 
@@ -150,26 +150,26 @@ final class PlainBatch {
     }
 
     private void next() {
-        Queued first = commands.get(ended);
-        Reply reply = replies.get(ended);
+        Queued first = commands.get(0);
+        Reply reply = replies.get(0);
         if (shared.number() != 0 && usesAllDatabases(first)) {
             besideShared(first, reply);
             return;
         }
         boolean isShared = shared.contains(first.database());
-        if (isShared && whole == null && ended + 1 < commands.size()) {
-            int[] shards = keys.shardsOfParts(commands.subList(ended, commands.size()));
+        if (isShared && whole == null && commands.size() > 1) {
+            int[] shards = keys.shardsOfParts(commands);
             if (shards.length > 1) {
                 divide(shards);
                 return;
             }
         }
-        int most = Math.min(commands.size(), ended + (ended < narrowUntil ? narrowSize : window));
-        int end = ended + 1;
+        int most = Math.min(commands.size(), narrowCount > 0 ? narrowSize : window);
+        int end = 1;
         while (end < most && belongTogether(first, commands.get(end), isShared)) {
             end++;
         }
-        List<Queued> part = List.copyOf(commands.subList(ended, end));
+        List<Queued> part = List.copyOf(commands.subList(0, end));
         Consumer<RespValue> result = value -> ended(part.size(), value);
         if (isShared) {
             keys.execute(new Sender(sender.shards(), sender.cache(), reply), part, result);
@@ -183,11 +183,12 @@ final class PlainBatch {
     /** Executes the next commands as one batch for each of their shards, side by side. */
     private void divide(int[] shards) {
         Map<Integer, PlainBatch> parts = new HashMap<>();
-        for (int number : shards) {
-            PlainBatch part = parts.computeIfAbsent(number, added -> new PlainBatch(this));
-            part.commands.add(commands.get(ended));
-            part.replies.add(replies.get(ended++));
+        for (int i = 0; i < shards.length; i++) {
+            PlainBatch part = parts.computeIfAbsent(shards[i], added -> new PlainBatch(this));
+            part.commands.add(commands.get(i));
+            part.replies.add(replies.get(i));
         }
+        forget(shards.length);
         openParts = parts.size();
         Runnable partEnded = () -> {
             if (--openParts == 0) {
@@ -242,13 +243,15 @@ final class PlainBatch {
 
     private void ended(int count, RespValue result) {
         if (result instanceof RespValue.Array array) {
-            if (array.items().size() < count || count == window) {
-                window = Math.max(LEAST_WINDOW, 2 * array.items().size());
+            List<RespValue> values = array.items();
+            if (values.size() < count || count == window) {
+                window = Math.max(LEAST_WINDOW, 2 * values.size());
             }
-            for (RespValue value : array.items()) {
-                boolean isScript = commands.get(ended).command().isScript();
-                replies.get(ended++).send(isScript ? ScriptError.marked(value) : value);
+            for (int i = 0; i < values.size(); i++) {
+                boolean isScript = commands.get(i).command().isScript();
+                replies.get(i).send(isScript ? ScriptError.marked(values.get(i)) : values.get(i));
             }
+            forget(values.size());
         } else if (ScriptDigests.isMissing(result)) {
             repeatWithScripts(count);
             return;
@@ -257,42 +260,48 @@ final class PlainBatch {
                         || FullDiskText.isRefusal(result)
                         || StopText.isRefusal(result))) {
             narrow(count, 1); // Some of the commands may need no memory, or only read.
-        } else if (count > 1 && shared.contains(commands.get(ended).database()) && isRefusal(result)) {
+        } else if (count > 1 && shared.contains(commands.get(0).database()) && isRefusal(result)) {
             narrow(count, count / 2); // One command has ended the whole transaction.
         } else if (!shared.learns(result)) {
-            for (int i = 0; i < count; i++) {
-                replies.get(ended++).send(result);
-            }
+            replies.subList(0, count).forEach(reply -> reply.send(result));
+            forget(count);
         }
         if (whole != null) {
             whole.repliedBytes += result.heapBytes();
         }
-        if (ended < commands.size()) {
+        if (!commands.isEmpty()) {
             repliedBytes += result.heapBytes();
         }
         proceed();
     }
 
+    /** Removes the first commands. No account counts a command that has its reply, and the later ones may wait long for the client. */
+    private void forget(int count) {
+        commands.subList(0, count).clear();
+        replies.subList(0, count).clear();
+        narrowCount = Math.max(0, narrowCount - count);
+    }
+
     private void proceed() {
-        if (ended == commands.size()) {
+        if (commands.isEmpty()) {
             done.run();
         } else {
-            replies.get(ended).connection().eventLoop().execute(this::nextWithRoom);
+            replies.get(0).connection().eventLoop().execute(this::nextWithRoom);
         }
     }
 
     /** After large replies, further writes wait until the client has read enough. Reads reserve their memory themselves. */
     private void nextWithRoom() {
         if (repliedBytes < CommandEncoder.PIPELINE_REPLY_BYTES
-                || !commands.get(ended).command().isWrite()
-                || replies.get(ended).reserve(CommandEncoder.PIPELINE_REPLY_BYTES, this::next, this::withoutRoom)) {
+                || !commands.get(0).command().isWrite()
+                || replies.get(0).reserve(CommandEncoder.PIPELINE_REPLY_BYTES, this::next, this::withoutRoom)) {
             next();
         }
     }
 
     /** If the client has left, the write runs without room for its reply. Otherwise the pipeline would skip this write and run later ones. */
     private void withoutRoom(RespValue error) {
-        if (replies.get(ended).connection().isClosing()) {
+        if (replies.get(0).connection().isClosing()) {
             next();
         } else {
             ended(1, error);
@@ -301,8 +310,8 @@ final class PlainBatch {
 
     /** If a shard is silent, NOSCRIPT lets the client continue with EVAL. */
     private void repeatWithScripts(int count) {
-        List<Queued> refused = commands.subList(ended, ended + count);
-        keys.scripts(refused.get(0).database(), replies.get(ended)).complete(refused, completed -> {
+        List<Queued> refused = commands.subList(0, count);
+        keys.scripts(refused.get(0).database(), replies.get(0)).complete(refused, completed -> {
             Collections.copy(refused, completed);
             next();
         });
@@ -317,7 +326,7 @@ final class PlainBatch {
     }
 
     private void narrow(int count, int size) {
-        narrowUntil = Math.max(narrowUntil, ended + count);
+        narrowCount = Math.max(narrowCount, count);
         narrowSize = size;
     }
 }

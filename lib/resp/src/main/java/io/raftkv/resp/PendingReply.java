@@ -291,8 +291,14 @@ final class PendingReply implements Reply {
         }
     }
 
-    /** The reply was written, or will not be sent. */
+    /**
+     * The reply was written, or will not be sent. No account counts it any longer, but a pipeline may still refer to this object. So all
+     * references to the request and its result end here.
+     */
     void ended() {
+        kept = null;
+        refused = null;
+        args = NO_ARGS;
         Runnable task = atEnd;
         atEnd = null;
         if (task != null) {

@@ -200,6 +200,7 @@ final class ReplyQueue {
             return; // The queue was dropped while the reply was written.
         }
         head = gone.next;
+        gone.next = null;
         lastKept = gone == lastKept ? null : lastKept;
         holder = gone == holder ? null : holder;
         messageBytes -= gone.isMessage ? gone.bytes : 0;

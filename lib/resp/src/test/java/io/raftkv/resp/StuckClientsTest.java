@@ -38,6 +38,9 @@ class StuckClientsTest {
         final EmbeddedChannel channel = new EmbeddedChannel();
         final ServerConnection connection = new ServerConnection(
                 1, channel, BackPressure.DEFAULT, budget, new FlushList(channel.eventLoop()), List.of(), false);
+        /** The replies to the commands {@code later}, which the test sends itself. */
+        final List<Reply> due = new ArrayList<>();
+
         boolean serverReads;
         boolean clientReads = true;
 
@@ -76,6 +79,8 @@ class StuckClientsTest {
             if (name.equals("block")) {
                 sender.pauseInput();
                 sender.watchEnd();
+            } else if (name.equals("later")) {
+                due.add(reply);
             } else {
                 reply.ok();
             }
@@ -171,5 +176,40 @@ class StuckClientsTest {
         byte[] message = new byte[50_000];
         new Broadcaster().send(new Broadcaster.Receiver[] {() -> subscriber.connection}, null, message);
         return new WeakReference<>(message);
+    }
+
+    /** A pipeline refers to its first replies for as long as the last one waits for the client. */
+    @Test
+    void aWrittenReplyKeepsNoValue() {
+        Client client = new Client("later\r\nlater\r\n");
+        WeakReference<byte[]> early = replyWithRoom(client.due.get(1));
+        budget.add(2 * budget.maxItemBytes());
+        WeakReference<byte[]> parked = replyWithRoom(client.due.get(0));
+        assertThat(client.connection.replies().count()).isEqualTo(2);
+        budget.add(-2 * budget.maxItemBytes());
+        settle();
+        assertThat(client.connection.replies().count()).isZero();
+        client.channel.releaseOutbound();
+        System.gc();
+        assertThat(early.refersTo(null)).as("the reply that was ready early").isTrue();
+        assertThat(parked.refersTo(null)).as("the reply that waited for room").isTrue();
+    }
+
+    private static WeakReference<byte[]> replyWithRoom(Reply reply) {
+        byte[] value = new byte[1 << 20];
+        Runnable send = () -> reply.bulk(value);
+        if (reply.reserve(value.length, send, refusal -> send.run())) {
+            send.run();
+        }
+        return new WeakReference<>(value);
+    }
+
+    @Test
+    void aWrittenReplyKeepsNoLaterOne() {
+        Client client = new Client("later\r\nlater\r\n");
+        client.due.forEach(Reply::ok);
+        WeakReference<Reply> second = new WeakReference<>(client.due.remove(1));
+        System.gc();
+        assertThat(second.refersTo(null)).isTrue();
     }
 }

@@ -109,6 +109,7 @@ final class Holders {
         String string = place.key("string");
         return List.of(
                 List.of("GET", string),
+                List.of("GETRANGE", string, "0", "900000"),
                 List.of("MGET", string, string, string),
                 List.of("HGETALL", place.key("hash")),
                 List.of("DUMP", place.key("hash")));
