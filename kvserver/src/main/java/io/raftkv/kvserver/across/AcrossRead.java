@@ -27,8 +27,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class AcrossRead {
     private static final int MAX_ROUNDS = 4;
-    /** Of each shard, without reserved memory. */
-    private static final long LEAST_BYTES = 16 << 10;
 
     private final Errand errand;
     private final List<Queued> commands;
@@ -73,7 +71,7 @@ final class AcrossRead {
         hasGrown = false;
         for (Share share : shares) {
             ShardClient leader = errand.shards.client(share.shard());
-            long small = Math.max(LEAST_BYTES, leader.smallReplyBytes() / shares.size());
+            long small = leader.smallReplyBytes(errand.reply, shares.size());
             Stamp known = isCompared ? stamps.getOrDefault(share.shard(), Stamp.NONE) : null;
             Look work = new Look(largeBytes.getOrDefault(share.shard(), small), known, share.commands());
             leader.look(work, errand.reply, value -> replied(share.shard(), value));

@@ -104,7 +104,8 @@ final class AcrossWrite {
             propose(plan, shares);
             return;
         }
-        AcrossWork work = new AcrossWork.Try(leader.smallReplyBytes(), errand.database, watched, only.commands());
+        AcrossWork work =
+                new AcrossWork.Try(leader.smallReplyBytes(errand.reply, 1), errand.database, watched, only.commands());
         leader.attempt(kind, work, errand.reply, () -> propose(plan, shares), value -> {
             if (errand.learns(value)) {
                 errand.follow(this::start, result);

@@ -6,7 +6,7 @@ import io.raftkv.resp.RespValue;
 import java.util.function.Consumer;
 
 /** Passes a result on, in place of the reply to a client. */
-public final class ResultReply extends ForwardedReply {
+public class ResultReply extends ForwardedReply {
     private final Consumer<RespValue> result;
 
     /** @param reply counts the memory */

@@ -29,6 +29,8 @@ public final class ShardClient {
 
     private static final int READS_OF_FULL_SIZE = 4;
     private static final int LEAST_READ_BYTES = 16 << 10;
+    /** A connection takes a reply of this size for each command, also if it has no room. */
+    private static final int BYTES_WITHOUT_ROOM = 1 << 10;
 
     private final NettyLoop loop;
     private final LeaderLink link;
@@ -74,12 +76,18 @@ public final class ShardClient {
      * @param result receives an array with the replies to the first commands, or an error for all
      */
     public void read(List<Queued> commands, Reply reply, Consumer<RespValue> result) {
-        read(new ShardWork.Read(smallReplyBytes(), commands), reply, result);
+        read(new ShardWork.Read(smallReplyBytes(reply, 1), commands), reply, result);
     }
 
-    /** Returns the size of a reply for which no memory is reserved. It shrinks with the number of reads that may all end at once. */
-    public long smallReplyBytes() {
-        return Math.max(LEAST_READ_BYTES, ShardWork.Read.SMALL_BYTES / (1 + reads / READS_OF_FULL_SIZE));
+    /**
+     * Returns the size of a result for which the caller reserves no memory. It shrinks with the number of reads that may all end at once.
+     *
+     * @param shards how many send a result for this reply
+     */
+    public long smallReplyBytes(Reply reply, int shards) {
+        return reply.connection().hasRoomForReplies()
+                ? Math.max(LEAST_READ_BYTES, ShardWork.Read.SMALL_BYTES / (1 + reads / READS_OF_FULL_SIZE) / shards)
+                : BYTES_WITHOUT_ROOM;
     }
 
     /** Executes work that reads. The caller reserves the memory for a large reply. */
@@ -151,7 +159,7 @@ public final class ShardClient {
         } else {
             attempt(
                     kind,
-                    new ShardWork.Try(smallReplyBytes(), watched, commands),
+                    new ShardWork.Try(smallReplyBytes(reply, 1), watched, commands),
                     reply,
                     () -> once(work, reply, result),
                     result);

@@ -145,7 +145,12 @@ public final class WaitingCommand {
     private void ended(RespValue value, long attemptNanos) {
         call = null;
         boolean isInVain = value.isNull() || ErrorCode.of(value) == ErrorCode.TRYAGAIN;
-        if (isInVain && end != null) {
+        long largeBytes = ShardWork.Read.bytesOfLarge(value);
+        if (largeBytes > 0) {
+            if (reply.reserve(largeBytes, this::tryAgain, this::finish)) {
+                tryAgain();
+            }
+        } else if (isInVain && end != null) {
             finish(end);
         } else if (value.isNull() && remainingMs() > 0) {
             long pause = Math.max(0, PAUSE_NANOS - (loop.nowNanos() - attemptNanos));

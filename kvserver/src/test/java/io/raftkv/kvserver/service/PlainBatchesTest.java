@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.plain.ShardClient;
 import io.raftkv.kvserver.shard.FakeGroup;
 import io.raftkv.raft.RaftException;
 import io.raftkv.resp.RespClient;
@@ -15,6 +16,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -23,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** How the commands of the plain port travel: a pipeline together, and a single read straight to its shard. */
 class PlainBatchesTest {
     private static final int COUNTS = 200;
+    private static final String LARGE = "x".repeat(250_000);
 
     @ParameterizedTest
     @ValueSource(strings = {"INCR n", "LMOVE q q LEFT RIGHT"})
@@ -106,6 +109,76 @@ class PlainBatchesTest {
         }
     }
 
+    @Test
+    void readsAtAnotherServerWaitUntilTheClientReads() throws Exception {
+        try (FakeServer leader = new FakeServer(1, new Limits(1024, 2 << 20));
+                FakeServer server = FakeServer.forwardingTo(leader);
+                RawClient client = new RawClient("RaftKV", server.plainPort(), 2)) {
+            RespClient other = server.plainClient();
+            get(other.send("SET", "large", LARGE));
+            List<byte[][]> commands = repeated("GET large;PING");
+            commands.add(command("SET", "last", "1"));
+
+            client.send(commands);
+            for (int i = 0; i < commands.size(); i++) {
+                assertThat(get(other.send("MGET", "large", "last")).asList()).endsWith(RespValue.nil());
+            }
+
+            assertThat(client.receive(commands.size())).noneMatch(RawReply::isError);
+        }
+    }
+
+    @Test
+    void aReadOfSeveralShardsContinuesWhenItsClientReads() throws Exception {
+        try (FakeServer server = new FakeServer(4, new Limits(1024, 2 << 20));
+                RawClient client = new RawClient("RaftKV", server.plainPort(), 2)) {
+            share(server);
+            RespClient other = server.plainClient();
+            String value = "x".repeat(50_000);
+            get(other.send("MSET", "a", value, "b", value, "c", value, "d", value));
+
+            client.send(repeated("MGET a b c d"));
+            for (int i = 0; i < COUNTS; i++) {
+                get(other.send("MGET", "a", "b", "c", "d"));
+            }
+
+            assertThat(client.receive(COUNTS))
+                    .allSatisfy(reply -> assertThat(reply.items()).hasSize(4));
+        }
+    }
+
+    @Test
+    @Tag("full")
+    @Tag("soak")
+    void aClientMayPauseForLongerThanALeaderMay() throws Exception {
+        try (FakeServer server = new FakeServer(1, new Limits(1024, 2 << 20));
+                RawClient reader = new RawClient("RaftKV", server.plainPort(), 2);
+                RawClient waiter = new RawClient("RaftKV", server.plainPort(), 2)) {
+            RespClient other = server.plainClient();
+            get(other.send("SET", "large", LARGE));
+            get(other.send("XADD", "stream", "*", "field", "x".repeat(900_000)));
+
+            reader.send(repeated("GET large"));
+            waiter.send(repeated("GET large;XREAD BLOCK 0 STREAMS stream 0"));
+            Thread.sleep(ShardClient.TIMEOUT_MS + 5_000); // The pause of the clients.
+
+            assertThat(reader.receive(COUNTS)).noneMatch(RawReply::isError);
+            for (int i = 0; i < COUNTS; i++) {
+                assertThat(waiter.receive(2)).noneMatch(RawReply::isError);
+            }
+        }
+    }
+
+    private static List<byte[][]> repeated(String lines) {
+        List<byte[][]> commands = new ArrayList<>();
+        for (int i = 0; i < COUNTS; i++) {
+            for (String line : lines.split(";")) {
+                commands.add(command(line.split(" ")));
+            }
+        }
+        return commands;
+    }
+
     private static void share(FakeServer server) throws Exception {
         assertThat(server.call("RKV.SHARE", "0", "SHARE").asList().get(1).asText())
                 .isEqualTo("shared");
@@ -126,14 +199,8 @@ class PlainBatchesTest {
     /** Sends counts in turn with other commands, and then a last write. Checks that most of them wait, and returns their number. */
     private static int sendWithoutReading(RawClient client, String withValue, RespClient other) throws Exception {
         int inSockets = 60;
-        get(other.send("MSET", "large", "x".repeat(250_000), "n", "0"));
-        List<byte[][]> commands = new ArrayList<>();
-        for (int i = 0; i < COUNTS; i++) {
-            commands.add(command("INCR", "n"));
-            for (String line : withValue.split(";")) {
-                commands.add(command(line.split(" ")));
-            }
-        }
+        get(other.send("MSET", "large", LARGE, "n", "0"));
+        List<byte[][]> commands = repeated("INCR n;" + withValue);
         commands.add(command("SET", "last", "1"));
         client.send(commands);
         for (int i = 0; i < commands.size(); i++) {

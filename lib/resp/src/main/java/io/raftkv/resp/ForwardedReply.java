@@ -65,6 +65,11 @@ public abstract class ForwardedReply implements Reply {
     }
 
     @Override
+    public boolean tryReserve(long bytes) {
+        return reply.tryReserve(bytes);
+    }
+
+    @Override
     public boolean reserveNow(long bytes) {
         return reply.reserveNow(bytes);
     }

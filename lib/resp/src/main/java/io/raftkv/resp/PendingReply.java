@@ -62,6 +62,7 @@ final class PendingReply implements Reply {
     private boolean hasPermit;
 
     private boolean replied;
+    private boolean hasEnded;
     /** Whether the client wants no reply, see {@code CLIENT REPLY}. */
     private boolean silent;
 
@@ -199,21 +200,15 @@ final class PendingReply implements Reply {
 
     @Override
     public boolean reserve(long size, Runnable retry, Consumer<RespValue> refuse) {
-        long more = size - reserved;
-        if (more <= 0 || connection.memory().isSmall(size)) {
-            return true;
-        }
-        if (connection.memory().tryReserve(more, copies, false)) {
-            heap += copies * more;
-            reserved = size;
+        if (tryReserve(size)) {
             return true;
         }
         connection.runOnLoop(() -> {
-            if (connection.replies().isDropped()) {
+            if (hasEnded || connection.replies().isDropped()) {
                 refuse.accept(RespValue.error(CLOSED));
                 return;
             }
-            wanted = more;
+            wanted = Math.max(0, size - reserved);
             parked = retry;
             refused = refuse;
             connection.memory().park(this, connection.replies().head());
@@ -222,18 +217,44 @@ final class PendingReply implements Reply {
     }
 
     @Override
+    public boolean tryReserve(long size) {
+        return take(size, false);
+    }
+
+    @Override
     public boolean reserveNow(long size) {
-        if (size <= reserved || connection.memory().isSmall(size)) {
-            return true;
-        }
         // As for the next reply of a connection: the largest reply must fit beside small ones.
-        if (connection.memory().tryReserve(size - reserved, copies, true)) {
-            heap += copies * (size - reserved);
-            reserved = size;
+        boolean fits = take(size, true);
+        if (!fits) {
+            connection.runOnLoop(connection.memory()::awaitServer);
+        }
+        return fits;
+    }
+
+    private boolean take(long size, boolean isNext) {
+        long more = size - reserved;
+        if (more <= 0 || connection.memory().isSmall(size)) {
             return true;
         }
-        connection.runOnLoop(connection.memory()::awaitServer);
-        return false;
+        int times = copies;
+        if (!connection.memory().tryReserve(more, times, isNext)) {
+            return false;
+        }
+        if (connection.eventLoop().inEventLoop()) {
+            hold(more, times);
+        } else {
+            connection.runBeforeNextTask(() -> hold(more, times)); // The result wakes the loop.
+        }
+        return true;
+    }
+
+    /** Notes reserved memory. A shard may reserve late, when the client has already got an error in place of its result. */
+    private void hold(long more, int times) {
+        reserved += more;
+        heap += times * more;
+        if (hasEnded) {
+            connection.replies().releaseReserved(this);
+        }
     }
 
     @Override
@@ -283,9 +304,7 @@ final class PendingReply implements Reply {
 
     /** The connection is closed, and the command is still executed. It counts itself until its reply comes. */
     void outliveConnection() {
-        // Not in the field heap, which the loop of a shard may be changing.
-        long due = connection.memory().keepDue(bytes - expected);
-        atEnd(() -> connection.memory().releaseHeap(due));
+        heap += connection.memory().keepDue(bytes - expected);
         if (parked != null) {
             refuse(CLOSED);
         }
@@ -296,6 +315,10 @@ final class PendingReply implements Reply {
      * references to the request and its result end here.
      */
     void ended() {
+        hasEnded = true;
+        if (parked != null) {
+            refuse(CLOSED);
+        }
         kept = null;
         refused = null;
         args = NO_ARGS;
@@ -343,8 +366,7 @@ final class PendingReply implements Reply {
      */
     void resume() {
         Runnable retry = Objects.requireNonNull(parked);
-        reserved += wanted;
-        heap += copies * wanted;
+        hold(wanted, copies);
         parked = null;
         connection.runOnLoop(retry);
     }

@@ -38,7 +38,7 @@ public interface Reply {
 
     /**
      * Reserves memory for a reply of about {@code bytes}. Call it before the reply is created, so that a client that
-     * does not read its replies cannot fill the server's memory.
+     * does not read its replies cannot fill the server's memory. Only one caller may wait at a time.
      *
      * @param retry called on the connection's loop as soon as there is room, if there is none now; the caller then
      *     calls this method again. Not called if the connection is closed first
@@ -54,6 +54,11 @@ public interface Reply {
      * @param refuse called in place of {@code retry} if the heap has no room in time, or the connection is closed. It must send the error that it receives
      */
     default boolean reserve(long bytes, Runnable retry, Consumer<RespValue> refuse) {
+        return true;
+    }
+
+    /** Reserves memory if {@link #reserve} would not have to wait, and returns whether it has. Threads: any, also several at once. */
+    default boolean tryReserve(long bytes) {
         return true;
     }
 

@@ -166,6 +166,11 @@ public interface RespConnection {
     /** Returns the number of commands without a written reply. */
     int pendingReplies();
 
+    /** Returns whether the client reads its replies, and the server has memory for further ones. Threads: the connection's loop. */
+    default boolean hasRoomForReplies() {
+        return true;
+    }
+
     /** Returns the size in bytes of the largest reply that {@link Reply#reserve} can ever admit. */
     default long maxReplyBytes() {
         return Long.MAX_VALUE;

@@ -10,6 +10,7 @@ import io.netty.channel.EventLoop;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.util.ReferenceCounted;
+import io.netty.util.concurrent.AbstractEventExecutor;
 import io.raftkv.net.UnixSocket;
 import io.raftkv.net.tls.ServerTls;
 import java.net.InetSocketAddress;
@@ -17,6 +18,7 @@ import java.net.SocketAddress;
 import java.nio.channels.ClosedChannelException;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -158,6 +160,11 @@ final class ServerConnection implements RespConnection {
     @Override
     public boolean isClosing() {
         return closing;
+    }
+
+    @Override
+    public boolean hasRoomForReplies() {
+        return channel.isWritable() && !memory.budget().isFull();
     }
 
     /** Returns whether too many commands are unfinished, or too much output is unread. */
@@ -351,8 +358,17 @@ final class ServerConnection implements RespConnection {
 
     /** Runs a task of another thread on the loop. */
     void runOnLoop(Runnable task) {
+        submit(task, eventLoop());
+    }
+
+    /** Like {@link #runOnLoop}, without the cost of waking the loop. */
+    void runBeforeNextTask(Runnable task) {
+        submit(task, eventLoop() instanceof AbstractEventExecutor loop ? loop::lazyExecute : eventLoop());
+    }
+
+    private void submit(Runnable task, Executor loop) {
         try {
-            eventLoop().execute(task);
+            loop.execute(task);
         } catch (RejectedExecutionException e) {
             // The event loop has ended and has closed all its connections.
             LOG.debug("{}: task dropped, because the event loop has ended", this);

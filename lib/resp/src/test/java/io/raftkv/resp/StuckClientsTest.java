@@ -204,6 +204,26 @@ class StuckClientsTest {
         return new WeakReference<>(value);
     }
 
+    /** A call to a shard may fail while the shard is still at work. */
+    @Test
+    void aRequestThatHasEndedKeepsNoReservation() {
+        Client client = new Client("later\r\n");
+        Reply reply = client.due.get(0);
+        List<String> ends = new ArrayList<>();
+        budget.add(2 * budget.maxItemBytes());
+        assertThat(reply.reserve(1 << 20, () -> ends.add("retry"), refusal -> ends.add("refusal")))
+                .isFalse();
+        settle();
+        reply.error("TRYAGAIN late");
+        budget.add(-2 * budget.maxItemBytes());
+        settle();
+        assertThat(ends).containsExactly("refusal");
+
+        assertThat(reply.tryReserve(1 << 20)).isTrue();
+        assertThat(budget.held()).isZero();
+        assertThat(budget.account().usedBytes()).isZero();
+    }
+
     @Test
     void aWrittenReplyKeepsNoLaterOne() {
         Client client = new Client("later\r\nlater\r\n");
