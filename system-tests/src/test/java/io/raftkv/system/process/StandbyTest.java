@@ -76,9 +76,9 @@ class StandbyTest {
         cluster = new TestCluster(folder, 1).startCoordinator(2).startAll().joinInGroupsOf(1);
         cluster.run("ctl feed on --max-bytes 1mb").succeeded();
         source = new Keys(cluster.plain(0).port());
-        // The append-only file lets a killed target keep all that it has acknowledged.
-        target = new RedisServer(
-                Peer.VALKEY_9, folder.resolve("target"), "--appendonly", "yes", "--proto-max-bulk-len", "1mb");
+        // A killed target must keep all that it has acknowledged. With the default of appendfsync, it replies before it writes if the disk is slow.
+        Object[] options = {"--appendonly", "yes", "--appendfsync", "no", "--proto-max-bulk-len", "1mb"};
+        target = new RedisServer(Peer.VALKEY_9, folder.resolve("target"), options);
         tap = new TargetTap(target.port, this::check);
         for (int i = 0; i < 8; i++) {
             create(i % 2, i == 0);
