@@ -149,8 +149,10 @@ public final class KvServer implements AutoCloseable {
         this.table = new ShardTable(folder.serverId(), config.announce(), peers);
         this.shards = new LocalShards(table, memory, Limits.of(config, heapBytes));
         memory.cache().begin(config.eviction(), () -> table.state().level(), config.engine() == StorageEngine.ROCKSDB);
+        int loopCount = loopCount(config, memory);
+        memory.countLoops(loopCount);
         this.loops = SocketIo.newLoops(
-                loopCount(config),
+                loopCount,
                 new DefaultThreadFactory(
                         "raftkv-kvserver-loop", Thread.currentThread().isDaemon()));
         this.control = new ScheduledThreadPoolExecutor(1, new DefaultThreadFactory("raftkv-kvserver-control", true));
@@ -180,9 +182,9 @@ public final class KvServer implements AutoCloseable {
     }
 
     /** Leaves one core for the threads that write the log and snapshots. */
-    private static int loopCount(ServerConfig config) {
+    private static int loopCount(ServerConfig config, ServerMemory memory) {
         int cores = Runtime.getRuntime().availableProcessors();
-        return config.ioThreads() > 0 ? config.ioThreads() : Math.max(1, cores - 1);
+        return config.ioThreads() > 0 ? config.ioThreads() : Math.max(1, Math.min(cores - 1, memory.mostLoops()));
     }
 
     private static ClientConfig clientConfig(ServerConfig config) {

@@ -27,6 +27,10 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class ServerMemory {
     /** The heap of a server without data and clients: tables, the buffers of the log, Netty and JMX. */
     private static final long BASE_BYTES = 11_000_000;
+    /** The heap of each further event loop: its statistics by hash slot, and the caches of Netty. */
+    private static final long LOOP_BYTES = 512 << 10;
+    /** By default, event loops take at most this part of the heap. A small container may count all cores of its host. */
+    private static final int LOOPS_PART = 32;
     /** Data leave this much for requests and replies, so that the largest value can be read; or a 32nd of the heap. */
     private static final long WORK_BYTES = 10 << 20;
 
@@ -136,6 +140,16 @@ public final class ServerMemory {
                 () -> Math.min(maxBytes / PAGES_PART, Math.max(LEAST_PAGES_BYTES, pages.allowedBytes())),
                 pages::add,
                 System::nanoTime);
+    }
+
+    /** Returns the number of event loops for which the heap has room. */
+    public int mostLoops() {
+        return (int) Math.min(Integer.MAX_VALUE, heapBytes() / LOOPS_PART / LOOP_BYTES);
+    }
+
+    /** Counts the heap of the server's event loops. Must be called once. */
+    public void countLoops(int loops) {
+        base.add((loops - 1) * LOOP_BYTES);
     }
 
     /** Returns the largest size of the heap. */

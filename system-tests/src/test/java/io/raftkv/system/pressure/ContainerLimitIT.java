@@ -62,19 +62,25 @@ class ContainerLimitIT {
 
     @Test
     void theSmallestContainer() throws Exception {
-        assertLimitHolds(256, "0");
+        assertLimitHolds(256, JavaOptions.cores(), "0");
+    }
+
+    /** A container without a limit for the CPU counts all cores of its host. */
+    @Test
+    void theSmallestContainerOnALargeHost() throws Exception {
+        assertLimitHolds(256, 64, "0");
     }
 
     /** The node asks for more than fits, and so gets the largest heap that the launcher allows. */
     @Test
     void theLargestHeapOfTwoGibibytes() throws Exception {
-        assertLimitHolds(2_048, "2gb");
+        assertLimitHolds(2_048, JavaOptions.cores(), "2gb");
     }
 
-    private void assertLimitHolds(int limitMib, String maxmemory) throws Exception {
+    private void assertLimitHolds(int limitMib, int cores, String maxmemory) throws Exception {
         try (NodeProcess node = new NodeProcess(folder.resolve(NodeProcess.DEFAULT_FOLDER))) {
             // With the compilers that the launcher chooses.
-            String options = "-XX:MaxRAM=" + limitMib + "m -XX:ActiveProcessorCount=" + JavaOptions.cores();
+            String options = "-XX:MaxRAM=" + limitMib + "m -XX:ActiveProcessorCount=" + cores;
             node.launchWith(
                     options, withoutClassArchive(), "--maxmemory", maxmemory, "--maxmemory-policy", "allkeys-lru");
             node.awaitStart();

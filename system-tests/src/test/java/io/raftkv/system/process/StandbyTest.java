@@ -76,7 +76,8 @@ class StandbyTest {
         cluster = new TestCluster(folder, 1).startCoordinator(2).startAll().joinInGroupsOf(1);
         cluster.run("ctl feed on --max-bytes 1mb").succeeded();
         source = new Keys(cluster.plain(0).port());
-        // A killed target must keep all that it has acknowledged. With the default of appendfsync, it replies before it writes if the disk is slow.
+        // A killed target must keep all that it has acknowledged. With the default of appendfsync, it replies before it
+        // writes if the disk is slow.
         Object[] options = {"--appendonly", "yes", "--appendfsync", "no", "--proto-max-bulk-len", "1mb"};
         target = new RedisServer(Peer.VALKEY_9, folder.resolve("target"), options);
         tap = new TargetTap(target.port, this::check);
