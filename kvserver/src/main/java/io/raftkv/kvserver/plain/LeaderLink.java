@@ -161,7 +161,7 @@ public final class LeaderLink implements LeaderConnection.Sender {
             sendToLeader(work, reply, completion);
             return;
         }
-        local.readAtReplica(shard, read, new LocalReply(reply, value -> {
+        local.readAtReplica(shard, read, new LocalReply(work, reply, value -> {
             if (value instanceof RespValue.Array || ShardWork.Read.bytesOfLarge(value) > 0) {
                 completion.succeeded(value);
             } else {
@@ -184,7 +184,7 @@ public final class LeaderLink implements LeaderConnection.Sender {
         if (leads && work instanceof ShardWork.Wait wait) {
             waitHere(wait, reply, completion);
         } else if (leads) {
-            local.execute(shard, work, cache, new LocalReply(reply, value -> complete(value, null, completion)));
+            local.execute(shard, work, cache, new LocalReply(work, reply, value -> complete(value, null, completion)));
         } else if (leader == null) {
             completion.failed(new RaftException.Busy("the leader of shard " + shard + " is not known", 0));
         } else {
@@ -257,7 +257,7 @@ public final class LeaderLink implements LeaderConnection.Sender {
 
     private void waitHere(ShardWork.Wait work, Reply reply, Completion completion) {
         boolean[] hasEnded = {false};
-        Waiter waiter = local.await(shard, work, new LocalReply(reply, value -> {
+        Waiter waiter = local.await(shard, work, new LocalReply(work, reply, value -> {
             hasEnded[0] = true;
             waitingHere.remove(work.id());
             complete(value, null, completion);

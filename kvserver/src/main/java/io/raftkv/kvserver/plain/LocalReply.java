@@ -12,15 +12,20 @@ import java.util.function.Consumer;
  * <p>Threads: as {@link Reply}.
  */
 final class LocalReply extends ResultReply {
-    LocalReply(Reply reply, Consumer<RespValue> result) {
+    private final long mostBytes;
+
+    LocalReply(ShardWork work, Reply reply, Consumer<RespValue> result) {
         super(reply, result);
+        this.mostBytes = work.mostBytes();
     }
 
     @Override
     public boolean reserve(long bytes, Runnable retry, Consumer<RespValue> refuse) {
-        boolean fits = tryReserve(bytes);
+        long needed =
+                Math.min(bytes, mostBytes); // A replica that cannot find the size quickly asks for the largest one.
+        boolean fits = tryReserve(needed);
         if (!fits) {
-            refuse.accept(ShardWork.Read.large(bytes));
+            refuse.accept(ShardWork.Read.large(needed));
         }
         return fits;
     }

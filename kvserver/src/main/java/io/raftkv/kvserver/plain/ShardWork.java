@@ -148,6 +148,11 @@ public interface ShardWork {
     /** Sends the invalidations for one client, who alone uses the connection. They are the same messages as for a client with protocol 3. */
     record Track(TrackedClient.Options options) implements ShardWork {}
 
+    /** Returns the size of the largest result that the sender accepts. */
+    default long mostBytes() {
+        return Long.MAX_VALUE;
+    }
+
     /** Returns whether the work changes data, so that its outcome matters if there is no reply. */
     default boolean isWrite() {
         return this instanceof Write

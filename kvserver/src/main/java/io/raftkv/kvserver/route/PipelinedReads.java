@@ -25,6 +25,9 @@ final class PipelinedReads implements ShardRead {
     /** The number of commands that fit into the reply. */
     private int count;
 
+    /** False if {@link #replyBytes} has not run to its end. */
+    private boolean isMeasured;
+
     /** The size of the first reply, if it does not fit; or 0. */
     private long largeBytes;
 
@@ -60,6 +63,7 @@ final class PipelinedReads implements ShardRead {
 
     @Override
     public long replyBytes(View view) {
+        isMeasured = false;
         long bytes = 0;
         int fitting = 0;
         for (; fitting < reads.size(); fitting++) {
@@ -72,11 +76,15 @@ final class PipelinedReads implements ShardRead {
             bytes += more;
         }
         count = fitting;
+        isMeasured = true;
         return bytes;
     }
 
     @Override
     public RespValue read(View view) {
+        if (!isMeasured) {
+            replyBytes(view);
+        }
         if (count == 0 && largeBytes > 0) {
             return ShardWork.Read.large(largeBytes);
         }
