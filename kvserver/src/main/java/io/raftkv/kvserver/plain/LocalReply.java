@@ -21,8 +21,8 @@ final class LocalReply extends ResultReply {
 
     @Override
     public boolean reserve(long bytes, Runnable retry, Consumer<RespValue> refuse) {
-        long needed =
-                Math.min(bytes, mostBytes); // A replica that cannot find the size quickly asks for the largest one.
+        // A replica that cannot find the size quickly asks for the largest one.
+        long needed = Math.min(bytes, mostBytes);
         boolean fits = tryReserve(needed);
         if (!fits) {
             refuse.accept(ShardWork.Read.large(needed));
