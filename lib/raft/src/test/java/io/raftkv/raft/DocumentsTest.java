@@ -106,6 +106,7 @@ class DocumentsTest {
         for (Path folder : folders.stream().filter(Files::isDirectory).toList()) {
             try (Stream<Path> files = Files.walk(folder)) {
                 files.filter(file -> Files.isRegularFile(file) && !file.startsWith(folder.resolve("target")))
+                        .filter(file -> !file.startsWith(ROOT.resolve(".ci/linters/node_modules")))
                         .forEach(texts::add);
             }
         }
