@@ -149,12 +149,14 @@ public final class Scripts {
         storedBytes += bytes;
     }
 
-    /** Deletes all scripts, but no functions. */
+    /** Deletes all scripts, but no functions. No transaction or script can do that, so it is never undone. */
     public void flush() {
         loaded.values().forEach(script -> storedBytes -= script.text().length);
         loaded.clear();
         executed.clear();
         executedBytes = 0;
+        saved = null;
+        last = null;
     }
 
     /**
