@@ -53,6 +53,7 @@ public final class ShardTable implements ShardFinder {
 
     private final long serverId;
     private volatile HostPort self;
+    private volatile Set<Integer> leaderless = Set.of();
     private volatile ClusterState state = ClusterState.UNKNOWN;
     private volatile Map<Long, HostPort> addresses = Map.of();
     /** What the shard map and the replicas of this server have said. */
@@ -283,6 +284,19 @@ public final class ShardTable implements ShardFinder {
             alive = next;
             changed();
         }
+    }
+
+    /** Sets the shards whose replica here is closed, and that no other server leads. The coordinator may still name a leader for them. */
+    public void setLeaderless(Set<Integer> shards) {
+        if (!shards.equals(leaderless)) {
+            leaderless = Set.copyOf(shards);
+            changed();
+        }
+    }
+
+    /** Returns whether the registered leader counts, because this server has no open replica and no other evidence. */
+    boolean reliesOnCoordinator(@Nullable ShardGroup own) {
+        return own == null || own.isClosedForMemory() && !leaderless.contains(own.shard());
     }
 
     /** Returns whether a server has a session with the coordinator, or leads a shard of this server. */

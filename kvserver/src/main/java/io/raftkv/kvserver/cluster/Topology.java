@@ -171,8 +171,10 @@ public record Topology(
         Node registered = registeredLeader(table, group, state, shard, nodes);
         int alive = (int) members.stream().filter(Node::alive).count();
         boolean hasMajority = 2 * alive > memberAddresses.size();
-        // A replica notices a lost leader before the coordinator does. Without a replica, the coordinator counts.
-        boolean isServed = group == null ? registered != null && registered.alive() && hasMajority : elected != null;
+        // A replica notices a lost leader before the coordinator does.
+        boolean isServed = table.reliesOnCoordinator(group)
+                ? registered != null && registered.alive() && hasMajority
+                : elected != null;
         Node leader = elected != null ? elected : registered;
         return new Shard(
                 shard,

@@ -15,6 +15,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -87,11 +88,15 @@ public final class ClosedReplicas {
     }
 
     private void round(long nowNanos) throws IOException {
+        PeerStatus peers = new PeerStatus(table, loops);
+        table.setLeaderless(table.groups().stream()
+                .filter(group -> group.isClosedForMemory() && !peers.hasLeader(group))
+                .map(ShardGroup::shard)
+                .collect(Collectors.toSet()));
         ClosedReplica.Room room = survey(nowNanos);
         if (memory.hasDroppedStates()) {
             return;
         }
-        PeerStatus peers = new PeerStatus(table, loops);
         long demanded = 0;
         for (Map.Entry<Integer, ClosedReplica> entry : replicas.entrySet()) {
             ClosedReplica replica = entry.getValue();

@@ -40,13 +40,23 @@ final class PeerStatus {
     @Nullable
     LeaderCopy copyOf(ShardGroup closed) {
         GroupStatus own = closed.group().status();
+        return LeaderCopy.proven(rowsOf(closed), own.term(), own.commitIndex());
+    }
+
+    /** Returns whether another server leads the shard. */
+    boolean hasLeader(ShardGroup closed) {
+        return rowsOf(closed).values().stream().anyMatch(row -> "serving".equals(row.text("state")));
+    }
+
+    private Map<String, Fields> rowsOf(ShardGroup closed) {
+        GroupStatus own = closed.group().status();
         Map<String, Fields> rows = new LinkedHashMap<>();
         for (HostPort server : serversOf(closed.shard(), own)) {
             replies.computeIfAbsent(server, this::status).stream()
                     .filter(row -> row.number("group-id") == own.groupId())
                     .forEach(row -> rows.put(server.toString(), row));
         }
-        return LeaderCopy.proven(rows, own.term(), own.commitIndex());
+        return rows;
     }
 
     /** The configuration of a closed replica may be outdated or empty. */

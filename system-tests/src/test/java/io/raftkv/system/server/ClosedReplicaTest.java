@@ -79,6 +79,35 @@ class ClosedReplicaTest {
 
     @Test
     @Tag("full")
+    void aServerWithAClosedReplicaRedirectsOnlyWhileThereIsALeader() throws Exception {
+        try (TestCluster cluster = new TestCluster(folder, 3).startCoordinator(2)) {
+            for (int server = 0; server < 3; server++) {
+                cluster.startWithHeap(server, LARGE);
+            }
+            cluster.joinInGroupsOf(3);
+            fill(cluster.address(0), 0, 60);
+            HostPort closed = cluster.address(2);
+            restart(cluster, 2, SMALL);
+            awaitClosed(closed);
+
+            await().untilAsserted(() -> assertThat(
+                            client.ask(closed, "STRLEN", key(0, 0)).errorMessage())
+                    .startsWith("MOVED "));
+            assertAllIsThere(closed, 0, 60);
+
+            int follower = state(cluster.address(0), 0).equals("serving") ? 1 : 0;
+            restart(cluster, follower, SMALL);
+            awaitClosed(cluster.address(follower));
+
+            await().untilAsserted(() -> assertThat(
+                            client.ask(closed, "STRLEN", key(0, 0)).errorMessage())
+                    .startsWith("CLUSTERDOWN ")
+                    .contains("raise -Xmx"));
+        }
+    }
+
+    @Test
+    @Tag("full")
     void largerHeapsBringBackAShardThatTwoServersHaveClosed() throws Exception {
         try (TestCluster cluster = filled()) {
             restart(cluster, 1, SMALL);
