@@ -117,7 +117,8 @@ final class ReplicaManager implements ShardOpener {
         this.local = local;
         this.table = local.table;
         this.memory = local.memory;
-        this.lender = new LedgerLender(memory.ledger(), memory::pausesWrites, memory::pressure);
+        this.lender =
+                new LedgerLender(memory.ledger(), memory::pausesWrites, memory::pressure, memory::bytesForEntries);
         this.disk = local.disk;
         this.loops = loops;
         this.control = control;

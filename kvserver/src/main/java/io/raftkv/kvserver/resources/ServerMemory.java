@@ -20,6 +20,7 @@ import java.util.concurrent.atomic.AtomicLong;
  *   the room for work                     writes that need memory are refused: FULL
  *   half of that room                     all writes that would add data are refused: EXHAUSTED
  *   two thirds of the collector's room    the replica that grows is closed
+ *   half of the collector's room          no entry is received, or read from the disk
  * </pre>
  *
  * <p>Threads: any. All methods are cheap.
@@ -77,6 +78,8 @@ public final class ServerMemory {
     public final Account messages;
     /** The keys that clients with caches have read. */
     public final Account tracking;
+    /** The parts and log entries that wait for a backup's client. */
+    public final Account backups;
 
     private final Account pages;
     private final Ledger ledger;
@@ -122,6 +125,7 @@ public final class ServerMemory {
         subscriptions = ledger.open("subscriptions", Kind.LASTING, GUARANTEED_BYTES);
         messages = ledger.open("messages", Kind.PASSING, 0);
         tracking = ledger.open("tracking", Kind.CACHE, 0);
+        backups = ledger.open("backups", Kind.PASSING, 0);
         ledger.evictBy(() -> cache.canFreeMemory() ? Math.max(0, dataBytes() - workBytes) : 0);
         setMaxBytes(maxBytes);
     }
@@ -310,10 +314,22 @@ public final class ServerMemory {
      * So does the used part of reservations, because a long write may have got its allowance before they were made.
      */
     public long bytesUntilClosing() {
-        long ofCollector = (heapBytes() - ledger.capacity()) / 3;
+        return unusedBytes() + collectorBytes() / 3;
+    }
+
+    /** Returns the room for further log entries. Without a backup, it exceeds {@link #bytesUntilClosing}, so a {@code DEL} reaches each open replica. */
+    public long bytesForEntries() {
+        return unusedBytes() - backups.usedBytes() + collectorBytes() / 2;
+    }
+
+    private long collectorBytes() {
+        return heapBytes() - ledger.capacity();
+    }
+
+    private long unusedBytes() {
         long requests = RequestHeap.ofReceiver(ledger.borrowedBytes(Kind.RESERVED));
         long others = passingBytes() + ledger.borrowedBytes(Kind.CACHE) + requests;
-        return ledger.lastingFreeBytes() + ofCollector - others;
+        return ledger.lastingFreeBytes() - others;
     }
 
     /** Returns by how much the data can grow before the server is {@link MemoryState#EXHAUSTED}. May be negative. */

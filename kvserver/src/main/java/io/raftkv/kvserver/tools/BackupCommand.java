@@ -92,7 +92,7 @@ final class BackupCommand implements CommandHandler {
         this.memory = memory;
         this.pacer = pacer;
         this.folder = folder;
-        this.account = memory.ledger().open("backups", Account.Kind.PASSING, 0);
+        this.account = memory.backups;
         this.room = new BackupRoom(memory);
         this.partBytes = (int) Math.min(MAX_PART_BYTES, memory.heapBytes() / PARTS_PER_HEAP);
     }

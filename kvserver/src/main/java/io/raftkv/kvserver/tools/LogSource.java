@@ -26,9 +26,6 @@ record LogSource(RaftGroup group, long from, long to, int batchBytes, Tab memory
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
-    /** The bytes from the file, and the entries. */
-    private static final int COPIES = 2;
-
     private static final int COMMAND_BYTES = 48;
 
     @Override
@@ -54,7 +51,7 @@ record LogSource(RaftGroup group, long from, long to, int batchBytes, Tab memory
     }
 
     private List<CommittedEntry> read(long index) throws CommandException {
-        memory.set((long) COPIES * batchBytes);
+        memory.set(batchBytes);
         for (long begin = System.nanoTime(); System.nanoTime() - begin < PATIENCE_NANOS; ) {
             List<CommittedEntry> entries = readOnce(index);
             if (!entries.isEmpty()) {

@@ -5,6 +5,7 @@ import io.raftkv.ledger.Ledger;
 import io.raftkv.raft.MemoryLender;
 import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
+import java.util.function.LongSupplier;
 
 /**
  * Lends memory of the ledger to the Raft server of a process.
@@ -20,20 +21,23 @@ public final class LedgerLender implements MemoryLender {
     private final Account entries;
     private final BooleanSupplier isPaused;
     private final DoubleSupplier pressure;
+    private final LongSupplier roomForEntries;
 
     public LedgerLender(Ledger ledger) {
-        this(ledger, () -> false, () -> 0);
+        this(ledger, () -> false, () -> 0, () -> Long.MAX_VALUE);
     }
 
     /**
      * @param isPaused see {@link #isPaused}
      * @param pressure see {@link #pressure}
+     * @param roomForEntries the most bytes for which {@link #canHoldEntries} is true
      */
-    public LedgerLender(Ledger ledger, BooleanSupplier isPaused, DoubleSupplier pressure) {
+    public LedgerLender(Ledger ledger, BooleanSupplier isPaused, DoubleSupplier pressure, LongSupplier roomForEntries) {
         this.entries = ledger.open("log-entries", Account.Kind.CACHE, GUARANTEED_BYTES);
         this.proposals = ledger.open("proposals", Account.Kind.PASSING, GUARANTEED_BYTES);
         this.isPaused = isPaused;
         this.pressure = pressure;
+        this.roomForEntries = roomForEntries;
     }
 
     /** The command exists already, and its client has reserved its copies. So one command may pass the guarantee, whatever its size is. */
@@ -65,6 +69,11 @@ public final class LedgerLender implements MemoryLender {
     public boolean hasRoomForEntries(long bytes) {
         return entries.usedBytes() + bytes <= GUARANTEED_BYTES
                 || COPIES_OF_ENTRY * bytes <= entries.ledger().freeBytes() / 2;
+    }
+
+    @Override
+    public boolean canHoldEntries(long bytes) {
+        return bytes <= roomForEntries.getAsLong();
     }
 
     @Override

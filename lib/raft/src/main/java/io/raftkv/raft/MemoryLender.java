@@ -5,7 +5,7 @@ package io.raftkv.raft;
  * own needs. The limits of {@link RaftOptions} apply as well.
  *
  * <p>A leader refuses proposals that get no memory. A follower accepts no further entries while it has a backlog. Elections, heartbeats and
- * reads need no memory, and a committed entry is applied in any case.
+ * reads need no memory, and a committed entry is applied as soon as the heap {@linkplain #canHoldEntries can hold} it.
  *
  * <p>Threads: any, also the event loops. All methods must be cheap, and must not throw.
  */
@@ -31,6 +31,14 @@ public interface MemoryLender {
 
     /** Returns whether there is room for further entries from a leader. */
     default boolean hasRoomForEntries(long bytes) {
+        return true;
+    }
+
+    /**
+     * Returns whether the heap can hold further entries at all. Otherwise the server neither receives them nor reads them from its disk, and tries
+     * again later. These entries may be the ones that free memory, so refuse only what could end the process.
+     */
+    default boolean canHoldEntries(long bytes) {
         return true;
     }
 

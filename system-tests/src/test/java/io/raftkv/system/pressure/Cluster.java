@@ -8,6 +8,7 @@ import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.config.NodeAddress;
 import io.raftkv.protocol.Member;
 import io.raftkv.protocol.ShardRouting;
+import io.raftkv.resp.RespValue;
 import io.raftkv.system.harness.Build;
 import io.raftkv.system.harness.JavaOptions;
 import io.raftkv.system.harness.Processes;
@@ -160,7 +161,7 @@ final class Cluster implements AutoCloseable {
                 : List.of(coordinator);
     }
 
-    private String coordinators() {
+    String coordinators() {
         return addresses(coordinatorPorts());
     }
 
@@ -331,6 +332,15 @@ final class Cluster implements AutoCloseable {
                 LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
             }
         }
+    }
+
+    /** Repeats a command until it is not refused, and returns its reply. */
+    RespValue run(Place place, Object... command) {
+        return eventually(command[0] + " works", () -> {
+            try (Connection connection = place.connect()) {
+                return connection.require(command);
+            }
+        });
     }
 
     void assertAlive() {

@@ -90,8 +90,8 @@ final class Fill {
     void makeRoom() {
         deleteBatch();
         Place scratch = new Place(cluster.group().get(0), Place.SCRATCH, "again");
-        run(scratch, "FLUSHDB");
-        run(scratch, "SCRIPT", "FLUSH");
+        cluster.run(scratch, "FLUSHDB");
+        cluster.run(scratch, "SCRIPT", "FLUSH");
         for (long bytes = 0; !setup.isCache() && bytes < setup.heapBytes() / 12; bytes += BATCH_BYTES) {
             deleteBatch();
         }
@@ -112,22 +112,14 @@ final class Fill {
         Batch batch = batches.poll();
         if (batch == null) {
             // The keys of the users have replaced the fill.
-            run(new Place(cluster.group().get(0), Place.CLUSTER, ""), "FLUSHDB");
+            cluster.run(new Place(cluster.group().get(0), Place.CLUSTER, ""), "FLUSHDB");
             return;
         }
         if (!setup.isCache()) {
-            assertThat(run(batch.place, "EXISTS", batch.keys).asLong())
+            assertThat(cluster.run(batch.place, "EXISTS", batch.keys).asLong())
                     .as("the acknowledged keys at %s", batch.place)
                     .isEqualTo(batch.keys.size());
         }
-        run(batch.place, "DEL", batch.keys);
-    }
-
-    private RespValue run(Place place, Object... command) {
-        return cluster.eventually(command[0] + " works", () -> {
-            try (Connection connection = place.connect()) {
-                return connection.require(command);
-            }
-        });
+        cluster.run(batch.place, "DEL", batch.keys);
     }
 }

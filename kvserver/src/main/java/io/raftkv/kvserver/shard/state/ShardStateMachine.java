@@ -5,6 +5,7 @@ import io.raftkv.kvserver.apply.LongWork;
 import io.raftkv.kvserver.apply.Observers;
 import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.apply.WriteTry;
+import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.NoRoomException;
 import io.raftkv.kvserver.engine.PageEngine;
@@ -160,6 +161,9 @@ public final class ShardStateMachine implements StateMachine {
 
     /** Drops the data in the heap, because the replica has stopped. No command follows. */
     public void dropData() {
+        if (neededBytes == 0) { // Raft also closes a replica whose next entry does not fit.
+            neededBytes = engine.heapBytes() + Limits.ENTRY_BYTES;
+        }
         release();
         if (stored == null) {
             engine = new PageEngine();
@@ -306,7 +310,7 @@ public final class ShardStateMachine implements StateMachine {
         return new StateDoesNotFit(String.valueOf(cause.getMessage()));
     }
 
-    /** Returns the heap that this state had when it did not fit any more; 0 until then. Threads: any. */
+    /** Returns the heap that this state had when it did not fit any more; 0 while it is open. Threads: any. */
     public long neededBytes() {
         return neededBytes;
     }

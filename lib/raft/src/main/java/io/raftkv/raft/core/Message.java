@@ -104,6 +104,15 @@ public sealed interface Message {
             this(term, prevLogIndex, prevLogTerm, leaderCommit, round, 0, entries);
         }
 
+        /** Returns the size of the bodies of all entries. */
+        public long entryBytes() {
+            long bytes = 0;
+            for (Entry entry : entries) {
+                bytes += entry.bytes();
+            }
+            return bytes;
+        }
+
         /** Returns this message with only the first {@code count} entries. */
         public AppendEntries withFirstEntries(int count) {
             return new AppendEntries(

@@ -1,5 +1,6 @@
 package io.raftkv.raft.driver;
 
+import io.raftkv.raft.StateDoesNotFit;
 import io.raftkv.raft.core.Entry;
 import io.raftkv.raft.core.RaftCore;
 import io.raftkv.raft.log.SharedLog;
@@ -19,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 final class CommittedEntryReader {
     /** A batch is at most this large, or one entry, or half of a record. */
     private static final int BATCH_BYTES = 1 << 20;
+    /** After so many reads without memory, the replica is closed. Its own later entries may hold that memory. */
+    private static final int MAX_RETRIES = 100;
 
     private final Replica replica;
     private final RaftCore core;
@@ -26,18 +29,22 @@ final class CommittedEntryReader {
     private final Executor reader;
     private final ReplayPermits permits;
     private final ArrayDeque<Entry> batch = new ArrayDeque<>();
-    private boolean hasPermit;
+    private final TransitMemory transit;
+    /** The memory of the batch. Null without a permit. */
+    private TransitMemory.@Nullable Reservation memory;
+
+    private int retries;
     private boolean isReading;
     /** First index of the batch that is being read. 0 if a snapshot replaces the state meanwhile. */
     private long wanted;
 
-    /** @param reader reads the log */
-    CommittedEntryReader(Replica replica, SharedLog log, Executor reader, ReplayPermits permits) {
+    CommittedEntryReader(Replica replica, NodeResources node) {
         this.replica = replica;
         this.core = replica.core();
-        this.log = log;
-        this.reader = reader;
-        this.permits = permits;
+        this.log = node.log();
+        this.reader = node.options().readExecutor();
+        this.permits = node.replayPermits();
+        this.transit = node.transit();
     }
 
     /** Returns whether {@link #take} would return null. */
@@ -73,7 +80,8 @@ final class CommittedEntryReader {
     }
 
     private void read(long index) {
-        hasPermit = true;
+        TransitMemory.Reservation reservation = transit.newReservation();
+        memory = reservation;
         if (replica.isClosed() || index != wanted) {
             endReading();
             return;
@@ -81,8 +89,8 @@ final class CommittedEntryReader {
         long last = core.commitIndex();
         replica.inBackground(
                 reader,
-                () -> log.readAhead(replica.groupId(), index, last, BATCH_BYTES),
-                entries -> arrived(index, entries),
+                () -> log.readAhead(replica.groupId(), index, last, BATCH_BYTES, reservation::tryAdd),
+                entries -> arrived(index, entries, reservation.wasRefused()),
                 failure -> {
                     if (index == wanted) {
                         // The next start sets the damaged file aside and recovers.
@@ -93,19 +101,32 @@ final class CommittedEntryReader {
                 });
     }
 
-    private void arrived(long index, List<Entry> entries) {
+    private void arrived(long index, List<Entry> entries, boolean lacksMemory) {
         if (index != wanted) {
             endReading();
             return;
         }
-        if (entries.isEmpty()) {
+        if (entries.isEmpty() && lacksMemory) {
+            retryLater(index);
+            return;
+        } else if (entries.isEmpty()) {
             replica.failNode(new IllegalStateException("group " + replica.groupId()
                     + ": the log lacks the committed entry " + index + "; stop this server and keep its data folder"));
             return;
         }
         isReading = false;
+        retries = 0;
         batch.addAll(entries);
         replica.wake();
+    }
+
+    private void retryLater(long index) {
+        dropBatch();
+        if (retries++ < MAX_RETRIES) {
+            replica.loop().schedule(TransitMemory.RETRY_NANOS, this::endReading);
+        } else {
+            replica.fail(new StateDoesNotFit("the heap has no room for entry " + index + " of the log; raise -Xmx"));
+        }
     }
 
     /** Drops the batch, which is no longer needed, and returns the permit. */
@@ -117,8 +138,9 @@ final class CommittedEntryReader {
 
     private void dropBatch() {
         batch.clear();
-        if (hasPermit) {
-            hasPermit = false;
+        if (memory != null) {
+            memory.close();
+            memory = null;
             permits.release();
         }
     }

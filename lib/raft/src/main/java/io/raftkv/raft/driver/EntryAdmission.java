@@ -1,12 +1,15 @@
 package io.raftkv.raft.driver;
 
+import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.MemoryLender;
 import io.raftkv.raft.RaftOptions;
 import io.raftkv.raft.core.Entry;
 import io.raftkv.raft.core.Message;
 import io.raftkv.raft.core.RaftCore;
 import io.raftkv.raft.log.SharedLog;
+import io.raftkv.raft.replica.Replica;
 import java.util.List;
+import java.util.OptionalLong;
 
 /**
  * Drops the entries for which a follower has no memory, as a network may. The follower then reports a backlog, so that the leader waits, and sends
@@ -21,14 +24,20 @@ final class EntryAdmission {
     private final SharedLog log;
     private final MemoryLender lender;
     private final RaftOptions options;
+    private final EventLoop loop;
+    private final TransitMemory transit;
     /** The bytes of the entries that were dropped last; 0 if there was room since. */
     private long wanted;
+    /** Until then, the leader must not repeat the entries that {@link #transit} may have refused. */
+    private OptionalLong retryNanos = OptionalLong.empty();
 
-    EntryAdmission(RaftCore core, SharedLog log, MemoryLender lender, RaftOptions options) {
-        this.core = core;
-        this.log = log;
-        this.lender = lender;
-        this.options = options;
+    EntryAdmission(Replica replica, NodeResources node) {
+        this.core = replica.core();
+        this.loop = replica.loop();
+        this.log = node.log();
+        this.lender = node.options().lender();
+        this.options = node.raft();
+        this.transit = node.transit();
     }
 
     /** Returns the message without the commands that must wait. */
@@ -38,10 +47,7 @@ final class EntryAdmission {
             return message;
         }
         List<Entry> entries = append.entries();
-        long bytes = 0;
-        for (Entry entry : entries) {
-            bytes += entry.bytes();
-        }
+        long bytes = append.entryBytes();
         if (accepts(bytes)) {
             return message;
         }
@@ -68,12 +74,20 @@ final class EntryAdmission {
 
     /** Adds the backlog to a reply, while the dropped entries would be dropped again. */
     Message withBacklog(Message message) {
-        if (wanted == 0 || !(message instanceof Message.AppendResponse response)) {
-            return message;
-        } else if (accepts(wanted)) {
-            wanted = 0;
+        if (!(message instanceof Message.AppendResponse response)) {
             return message;
         }
-        return response.withUnappliedBytes(Math.max(response.unappliedBytes(), options.maxUnappliedBytes + 1));
+        if (!response.success()) {
+            retryNanos = transit.retryNanos();
+        }
+        if (retryNanos.isPresent() && loop.nowNanos() - retryNanos.getAsLong() >= 0) {
+            retryNanos = OptionalLong.empty();
+        }
+        if (wanted > 0 && accepts(wanted)) {
+            wanted = 0;
+        }
+        return wanted == 0 && retryNanos.isEmpty()
+                ? message
+                : response.withUnappliedBytes(Math.max(response.unappliedBytes(), options.maxUnappliedBytes + 1));
     }
 }

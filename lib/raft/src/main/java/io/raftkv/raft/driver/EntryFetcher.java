@@ -9,6 +9,7 @@ import io.raftkv.raft.log.LogException;
 import io.raftkv.raft.log.SharedLog;
 import io.raftkv.raft.pace.Throttle;
 import io.raftkv.raft.replica.Replica;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
@@ -58,21 +59,29 @@ final class EntryFetcher {
     private final Executor reader;
     private final Throttle throttle;
     private final Map<ReplicaId, LearnerCredit> credits = new TreeMap<>();
+    private final TransitMemory transit;
+    private final LoopScheduler scheduler;
+    /** The memory of the fetches that the replica has not received yet. */
+    private final List<TransitMemory.Reservation> pending = new ArrayList<>();
 
-    /** @param reader reads the log */
-    EntryFetcher(Replica replica, SharedLog log, Executor reader, Throttle throttle) {
+    EntryFetcher(Replica replica, NodeResources node, LoopScheduler scheduler) {
         this.replica = replica;
         this.core = replica.core();
-        this.log = log;
-        this.reader = reader;
-        this.throttle = throttle;
+        this.log = node.log();
+        this.reader = node.options().readExecutor();
+        this.throttle = node.snapshots().sendThrottle();
+        this.transit = node.transit();
+        this.scheduler = scheduler;
     }
 
+    /** Without memory, the replica receives no entries, and asks again after its next heartbeat. */
     void fetch(Effect.Fetch effect) {
+        TransitMemory.Reservation memory = transit.newReservation();
+        pending.add(memory);
         replica.inBackground(
                 reader,
-                () -> log.read(replica.groupId(), effect.from(), effect.to(), effect.maxBytes()),
-                entries -> fetched(effect.peer(), entries),
+                () -> log.read(replica.groupId(), effect.from(), effect.to(), effect.maxBytes(), memory::tryAdd),
+                entries -> fetched(effect.peer(), entries, memory),
                 failure -> {
                     if (failure instanceof LogException damage && damage.isDamage()) {
                         // The next start sets the damaged file aside and recovers.
@@ -85,16 +94,16 @@ final class EntryFetcher {
                             effect.from(),
                             effect.peer(),
                             failure);
-                    provide(effect.peer(), List.of());
+                    provide(effect.peer(), List.of(), memory);
                 });
     }
 
-    private void fetched(ReplicaId peer, List<Entry> entries) {
+    private void fetched(ReplicaId peer, List<Entry> entries, TransitMemory.Reservation memory) {
         int bytes = bytesToThrottle(peer, entries);
         if (bytes == 0) {
-            provide(peer, entries);
+            provide(peer, entries, memory);
         } else {
-            throttle.run(bytes, replica.loop(), () -> provide(peer, entries));
+            throttle.run(bytes, replica.loop(), () -> provide(peer, entries, memory));
         }
     }
 
@@ -110,7 +119,15 @@ final class EntryFetcher {
                 .beyond(bytes, written);
     }
 
-    private void provide(ReplicaId peer, List<Entry> entries) {
+    private void provide(ReplicaId peer, List<Entry> entries, TransitMemory.Reservation memory) {
         replica.input(new Input.Fetched(peer, entries));
+        if (pending.remove(memory)) {
+            scheduler.afterIteration(memory::close);
+        }
+    }
+
+    void close() {
+        pending.forEach(TransitMemory.Reservation::close);
+        pending.clear();
     }
 }

@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: any. Replicas receive their messages on their event loops.
  */
 final class InboundMessages implements Transport.Receiver {
+    /** Smaller entries need no reservation. So a server without memory still takes part in elections and changes of members. */
+    private static final int SMALL_BYTES = 4 << 10;
+
     private final NodeResources node;
     private final RaftNodeOptions options;
     private final OpenReplicas replicas;
@@ -34,6 +37,19 @@ final class InboundMessages implements Transport.Receiver {
         this.replicas = replicas;
         this.schedulers = schedulers;
         this.invitations = new UserCode.Frequent(options.onInvited());
+    }
+
+    @Override
+    public boolean reserve(int frameBytes) {
+        return frameBytes <= OutboundMessages.SHARED_FRAME_BYTES
+                || node.transit().tryTake(frameBytes);
+    }
+
+    @Override
+    public void release(int frameBytes) {
+        if (frameBytes > OutboundMessages.SHARED_FRAME_BYTES) {
+            node.transit().release(frameBytes);
+        }
     }
 
     @Override
@@ -63,6 +79,7 @@ final class InboundMessages implements Transport.Receiver {
             dropped("frame from " + Long.toHexString(server) + ": " + e.getMessage());
             return;
         }
+        envelopes.replaceAll(this::reserved);
         if (schedulers.size() == 1) {
             schedulers.get(0).loop().runInLoop(() -> envelopes.forEach(this::deliver));
             return;
@@ -76,12 +93,32 @@ final class InboundMessages implements Transport.Receiver {
         byLoop.forEach((loop, messages) -> loop.runInLoop(() -> messages.forEach(this::deliver)));
     }
 
+    /** Reserves the memory of the entries for their way to the replica. Without room, returns the message without them. */
+    private Envelope reserved(Envelope envelope) {
+        long bytes = bytesToReserve(envelope);
+        if (bytes == 0 || node.transit().tryTake(bytes)) {
+            return envelope;
+        }
+        Message heartbeat = ((Message.AppendEntries) envelope.message()).withFirstEntries(0);
+        return new Envelope(envelope.groupId(), envelope.from(), envelope.to(), heartbeat);
+    }
+
+    private static long bytesToReserve(Envelope envelope) {
+        long bytes = envelope.message() instanceof Message.AppendEntries append ? append.entryBytes() : 0;
+        return bytes > SMALL_BYTES ? bytes : 0;
+    }
+
     private void dropped(String why) {
         options.metrics().dropped(why);
         options.observer().dropped(why);
     }
 
     private void deliver(Envelope envelope) {
+        long reserved = bytesToReserve(envelope);
+        if (reserved > 0) {
+            LoopScheduler.of(envelope.groupId(), schedulers)
+                    .afterIteration(() -> node.transit().release(reserved));
+        }
         ReplicaDriver replica = replicas.get(envelope.groupId());
         if (replica != null && envelope.to().equals(replica.replica().self())) {
             replica.receive(envelope.from(), envelope.message());

@@ -32,12 +32,14 @@ final class LogExport {
     private final EntryApplier applier;
     private final SharedLog log;
     private final Executor reader;
+    private final TransitMemory transit;
 
-    LogExport(Replica replica, EntryApplier applier, SharedLog log, Executor reader) {
+    LogExport(Replica replica, EntryApplier applier, NodeResources node) {
         this.replica = replica;
         this.applier = applier;
-        this.log = log;
-        this.reader = reader;
+        this.log = node.log();
+        this.reader = node.options().readExecutor();
+        this.transit = node.transit();
     }
 
     /** See {@link io.raftkv.raft.RaftGroup#readLog}. */
@@ -52,12 +54,21 @@ final class LogExport {
             } else if (from > last) {
                 result.complete(List.of());
             } else {
-                readDisk(result, () -> log.read(replica.groupId(), from, last, maxBytes).stream()
-                        .map(LogExport::exported)
-                        .toList());
+                readDisk(result, () -> readEntries(from, last, maxBytes));
             }
         });
         return result;
+    }
+
+    /** The memory of the result belongs to the caller. */
+    private List<CommittedEntry> readEntries(long from, long to, int maxBytes) throws IOException {
+        try (TransitMemory.Reservation memory = transit.newReservation()) {
+            List<Entry> entries = log.read(replica.groupId(), from, to, maxBytes, memory::tryAdd);
+            if (entries.isEmpty() && memory.wasRefused()) {
+                throw new IOException("the heap has no room for entry " + from + " of the log; try again later");
+            }
+            return entries.stream().map(LogExport::exported).toList();
+        }
     }
 
     private static CommittedEntry exported(Entry entry) {

@@ -40,6 +40,7 @@ final class LoopScheduler {
     private final Runnable afterWrites;
     private final Consumer<Throwable> onFailure;
     private final ArrayDeque<Participant> ready = new ArrayDeque<>();
+    private final ArrayDeque<Runnable> afterIteration = new ArrayDeque<>();
     private boolean isPlanned;
 
     /** @param afterWrites runs in each iteration after the writes were appended to the log */
@@ -91,10 +92,20 @@ final class LoopScheduler {
     /** Sends a message for a replica that takes no part in iterations, because it was closed. */
     void send(long groupId, ReplicaId from, ReplicaId to, Message message) {
         messages.add(groupId, from, to, message);
+        planUnlessEnded();
+    }
+
+    /** Runs {@code task} when the replicas have cached or sent the entries of their present inputs. */
+    void afterIteration(Runnable task) {
+        afterIteration.add(task);
+        planUnlessEnded();
+    }
+
+    private void planUnlessEnded() {
         try {
             plan();
         } catch (RejectedExecutionException loopEnded) {
-            // The server is closed, so the message could not be sent anyway.
+            // The server is closed, so no replica has work any more.
         }
     }
 
@@ -131,6 +142,9 @@ final class LoopScheduler {
         afterWrites.run();
         for (Participant participant : participants) {
             participant.apply();
+        }
+        while (!afterIteration.isEmpty()) {
+            afterIteration.remove().run();
         }
         caches.shrink();
     }

@@ -8,7 +8,6 @@ import io.raftkv.raft.core.Entry;
 import io.raftkv.raft.core.Message;
 import io.raftkv.raft.log.SharedLog;
 import io.raftkv.raft.replica.Replica;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,20 +78,12 @@ final class LowDiskSpace {
     @Nullable
     Message accepted(Message message) {
         if (message instanceof Message.AppendEntries append) {
-            return append.entries().isEmpty() || log.fits(bytesOf(append.entries())) ? append : neededPart(append);
+            return append.entries().isEmpty() || log.fits(append.entryBytes()) ? append : neededPart(append);
         }
         boolean isTooLarge = message instanceof Message.InstallSnapshot chunk
                 && log.isDiskNearlyFull()
                 && !log.fits(chunk.totalBytes() - chunk.offset());
         return isTooLarge ? null : message;
-    }
-
-    private static long bytesOf(List<Entry> entries) {
-        long bytes = 0;
-        for (Entry entry : entries) {
-            bytes += entry.bytes();
-        }
-        return bytes;
     }
 
     /**

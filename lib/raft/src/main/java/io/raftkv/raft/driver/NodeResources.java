@@ -28,6 +28,7 @@ record NodeResources(
         PeerLiveness liveness,
         PeerClocks clocks,
         MemoryBudget budget,
+        TransitMemory transit,
         Shortages shortages,
         ReplayPermits replayPermits,
         RequestTimes requestTimes,

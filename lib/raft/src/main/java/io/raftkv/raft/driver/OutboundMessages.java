@@ -19,8 +19,13 @@ import java.util.TreeSet;
  * the event loop.
  */
 final class OutboundMessages {
-    /** More messages to one peer are split into several frames. */
-    private static final int MAX_FRAME_BYTES = 4 << 20;
+    /**
+     * The largest frame with several messages. A receiver without memory skips a larger frame. G1 would give whole regions to an array
+     * of 512 KiB.
+     */
+    static final int SHARED_FRAME_BYTES = 500 << 10;
+
+    private static final int SHARED_MESSAGE_BYTES = SHARED_FRAME_BYTES - FrameCodec.HEADER_BYTES;
 
     private static final class Frame {
         final Lane lane;
@@ -68,10 +73,19 @@ final class OutboundMessages {
         Lane lane = message instanceof Message.InstallSnapshot ? Lane.BULK : Lane.CONTROL;
         Frame frame = (lane == Lane.BULK ? bulk : control).computeIfAbsent(to.server(), server -> new Frame(lane));
         int bytes = FrameCodec.bytes(message);
-        if (frame.bytes > 0 && frame.bytes + bytes > MAX_FRAME_BYTES) {
+        Envelope envelope = new Envelope(groupId, from, to, message);
+        if (bytes > SHARED_MESSAGE_BYTES && message instanceof Message.AppendEntries append) {
+            // An append is also a heartbeat. That heartbeat must arrive even if the follower skips the entries.
+            add(groupId, from, to, append.withFirstEntries(0));
+            send(to.server(), frame);
+            FrameCodec.Pieces alone = FrameCodec.encodeAppend(loop.wallClockMs(), envelope);
+            transport.send(to.server(), lane, alone.head(), alone.tail());
+            return;
+        }
+        if (frame.bytes > 0 && frame.bytes + bytes > SHARED_MESSAGE_BYTES) {
             send(to.server(), frame);
         }
-        frame.envelopes.add(new Envelope(groupId, from, to, message));
+        frame.envelopes.add(envelope);
         frame.bytes += bytes;
     }
 

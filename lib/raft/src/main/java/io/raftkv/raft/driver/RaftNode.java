@@ -123,6 +123,7 @@ public final class RaftNode implements AutoCloseable {
                 liveness,
                 new PeerClocks(first),
                 new MemoryBudget(raft.maxHeldBytes, options.lender()),
+                new TransitMemory(options.lender(), first::nowNanos),
                 shortages,
                 // One replica can read from disk while each event loop applies the entries of another replica.
                 new ReplayPermits(options.loops().size() + 1),

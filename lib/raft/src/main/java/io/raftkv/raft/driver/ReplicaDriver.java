@@ -474,6 +474,7 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
         parts.reads.close(replica.stopped());
         parts.memberChanges.close(why);
         parts.applier.close();
+        parts.fetcher.close();
         parts.taker.close(replica.stopped());
         parts.sender.close();
         parts.receiver.close();

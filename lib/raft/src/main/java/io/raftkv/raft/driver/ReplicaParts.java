@@ -102,7 +102,7 @@ final class ReplicaParts {
                 runner,
                 proposals,
                 taker,
-                new CommittedEntryReader(replica, node.log(), node.options().readExecutor(), node.replayPermits()),
+                new CommittedEntryReader(replica, node),
                 node.options().backgroundExecutor(),
                 options.applyBudgetBytes);
         this.receiver = new SnapshotReceiver(
@@ -114,10 +114,9 @@ final class ReplicaParts {
                     step.accept(new Input.SnapshotReceived(from, snapshot.meta()));
                     replica.wake();
                 }));
-        this.export = new LogExport(replica, applier, node.log(), node.options().readExecutor());
-        this.admission =
-                new EntryAdmission(replica.core(), node.log(), node.options().lender(), node.raft());
-        this.fetcher = new EntryFetcher(replica, node.log(), node.options().readExecutor(), snapshots.sendThrottle());
+        this.export = new LogExport(replica, applier, node);
+        this.admission = new EntryAdmission(replica, node);
+        this.fetcher = new EntryFetcher(replica, node, scheduler);
         this.memory = new MemberMemory(replica, node.options().memory(), electionMaxMs);
         this.transfer =
                 new GroupTransfer(replica, node.transferring(), () -> proposals.areDone() && !applier.isApplying());

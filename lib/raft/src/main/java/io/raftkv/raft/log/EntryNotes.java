@@ -20,7 +20,7 @@ final class EntryNotes {
         EntryNotes notes = new EntryNotes();
         long last = group.lastIndex();
         for (long next = group.start().index() + 1; next <= last; ) {
-            List<Entry> entries = LogReader.read(group, next, last, READ_BYTES);
+            List<Entry> entries = LogReader.read(group, next, last, READ_BYTES, length -> true);
             if (entries.isEmpty()) {
                 throw new IllegalStateException("entry " + next + " of group " + group.groupId() + " is not durable");
             }

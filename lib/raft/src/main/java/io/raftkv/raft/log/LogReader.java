@@ -1,27 +1,40 @@
 package io.raftkv.raft.log;
 
-import io.raftkv.raft.Configuration;
+import io.raftkv.raft.Bytes;
 import io.raftkv.raft.core.Entry;
-import io.raftkv.raft.core.GroupWrite.LogPosition;
-import io.raftkv.raft.core.HardState;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
+import java.util.function.IntPredicate;
 
-/** Reads entries from the log's files. Threads: any; no state. */
+/** One read of consecutive entries from the log's files. Only the entries of the result take memory. Threads: one. */
 final class LogReader {
-    private LogReader() {}
+    private final GroupIndex group;
+    private final long from;
+    private final long to;
+    private final long maxBytes;
+    private final IntPredicate reserve;
+    /** Element i has the index {@code from + i}. */
+    private final List<Entry> entries = new ArrayList<>();
 
-    /** Returns the durable entries of {@code [from, to]}, up to {@code maxBytes}, but at least one. */
-    static List<Entry> read(GroupIndex group, long from, long to, long maxBytes) throws IOException {
+    private long bytes;
+
+    private LogReader(GroupIndex group, long from, long to, long maxBytes, IntPredicate reserve) {
+        this.group = group;
+        this.from = from;
+        this.to = to;
+        this.maxBytes = maxBytes;
+        this.reserve = reserve;
+    }
+
+    /** See {@link SharedLog#read(long, long, long, long, IntPredicate)}. */
+    static List<Entry> read(GroupIndex group, long from, long to, long maxBytes, IntPredicate reserve)
+            throws IOException {
         List<Extent> extents = group.locate(from, to, maxBytes);
         while (true) {
             try {
-                return read(group, extents, from, to, maxBytes);
+                return new LogReader(group, from, to, maxBytes, reserve).read(extents);
             } catch (CompactedException e) {
                 List<Extent> now = group.locate(from, to, maxBytes);
                 // Entries are copied to another file before their file is deleted. So if the location is unchanged, the
@@ -34,115 +47,98 @@ final class LogReader {
         }
     }
 
-    private static List<Entry> read(GroupIndex group, List<Extent> extents, long from, long to, long maxBytes)
-            throws IOException {
-        List<Entry> entries = new ArrayList<>();
-        long bytes = 0;
-        for (Extent extent : extents) {
-            if (bytes + extent.bytes() > maxBytes && !entries.isEmpty()) {
-                // An extent is read as a whole. Leave it to the next call, which can return all of it.
-                return entries;
-            }
-            for (Entry entry : readExtent(group, extent, from, to)) {
-                bytes += entry.bytes();
-                if (bytes > maxBytes && !entries.isEmpty()) {
-                    return entries;
-                }
-                entries.add(entry);
-            }
-            if (entries.isEmpty() || entries.get(entries.size() - 1).index() < Math.min(to, extent.lastIndex())) {
-                // The rest is not durable yet.
-                return entries;
-            }
-        }
-        return entries;
-    }
-
     /**
      * Returns the entries of {@code extent} within {@code [from, to]}, without those at the end that are not durable
      * yet.
      */
     static List<Entry> readExtent(GroupIndex group, Extent extent, long from, long to) throws IOException {
+        return new LogReader(group, Math.max(from, extent.firstIndex()), to, Long.MAX_VALUE, length -> true)
+                .read(List.of(extent));
+    }
+
+    private List<Entry> read(List<Extent> extents) throws IOException {
+        for (Extent extent : extents) {
+            if (!fits(extent.bytes())) {
+                break; // An extent is read as a whole. Leave it to the next call, which can return all of it.
+            }
+            readRecords(extent);
+            if (nextIndex() <= extent.lastIndex()) {
+                break; // The rest is not wanted, does not fit, or is not durable yet.
+            }
+        }
+        return entries;
+    }
+
+    private long nextIndex() {
+        return from + entries.size();
+    }
+
+    private boolean fits(long more) {
+        return entries.isEmpty() || bytes + more <= maxBytes;
+    }
+
+    private void readRecords(Extent extent) throws IOException {
         Segment segment = extent.segment();
         if (segment == null || !segment.acquire()) {
             // The file was deleted after the look-up, because its entries had been compacted or moved before.
             throw new CompactedException(group.groupId(), from, group.start().index());
         }
         try {
-            long end = Math.min(extent.to(), segment.readableEnd());
-            ByteBuffer buffer = ByteBuffer.allocate((int) Math.max(0, end - extent.from()));
-            segment.read(buffer, extent.from());
-            Collector collector = new Collector(group.groupId(), extent, segment.path(), from, to);
-            for (int at = 0; at < buffer.limit(); ) {
-                long offset = extent.from() + at;
-                RecordView record = RecordView.at(segment.path(), segment.seq(), offset, buffer, at);
-                if (record == null) {
-                    throw LogException.damaged(segment.path(), offset, "a durable record is damaged");
+            RecordStream in = new RecordStream(segment, extent.from(), Math.min(extent.to(), segment.readableEnd()));
+            while (in.hasNext()) {
+                for (int items = in.begin(); items > 0; items--) {
+                    readItem(in, extent);
                 }
-                record.visit(collector);
-                at += record.length();
+                in.end();
             }
-            return collector.found();
         } finally {
             segment.release();
         }
     }
 
-    private static final class Collector implements RecordView.Visitor {
-        /** Element i has the index {@code from + i}. */
-        private final @Nullable Entry[] found;
-
-        private final long groupId;
-        private final Extent extent;
-        private final String path;
-        private final long from;
-        private final long to;
-
-        Collector(long groupId, Extent extent, String path, long from, long to) {
-            this.groupId = groupId;
-            this.extent = extent;
-            this.path = path;
-            this.from = Math.max(from, extent.firstIndex());
-            this.to = Math.min(to, extent.lastIndex());
-            this.found = new Entry[(int) Math.max(0, this.to - this.from + 1)];
-        }
-
-        /** Returns the entries before the first missing one. */
-        List<Entry> found() {
-            return Arrays.stream(found).takeWhile(Objects::nonNull).toList();
-        }
-
-        @Override
-        public void entries(EntryRun run) throws LogException {
-            if (run.groupId() == groupId && run.term() == extent.term()) {
-                run.forEach(
-                        from,
-                        to,
-                        path,
-                        extent.from(),
-                        entry -> found[(int) (entry.index() - from)] = EntryRun.copyOf(entry));
+    private void readItem(RecordStream in, Extent extent) throws IOException {
+        ByteBuffer item = in.next(RecordFormat.ITEM_BYTES);
+        byte kind = item.get();
+        long groupId = item.getLong();
+        ByteBuffer fields = in.next(RecordFormat.fixedBytes(kind) - RecordFormat.ITEM_BYTES);
+        if (kind == RecordFormat.GENESIS) {
+            in.skip(fields.getInt());
+        } else if (kind == RecordFormat.ENTRIES || kind == RecordFormat.MOVED_ENTRIES) {
+            long term = fields.getLong();
+            long index = fields.getLong();
+            for (int left = fields.getInt(); left > 0; left--, index++) {
+                boolean isWanted = groupId == group.groupId()
+                        && term == extent.term()
+                        && index >= Math.max(from, extent.firstIndex())
+                        && index <= Math.min(nextIndex(), Math.min(to, extent.lastIndex()));
+                readEntry(in, index, term, isWanted);
             }
         }
+    }
 
-        @Override
-        public void hardState(long id, HardState state) {}
-
-        @Override
-        public void start(long id, LogPosition start, boolean replacesLog) {}
-
-        @Override
-        public void replica(long id, long incarnation) {}
-
-        @Override
-        public void genesis(long id, Configuration genesis) {}
-
-        @Override
-        public void drop(long id) {}
-
-        @Override
-        public void tombstone(long id, long incarnation) {}
-
-        @Override
-        public void group(long id, HardState state, LogPosition start, long lastIndex, long incarnation) {}
+    private void readEntry(RecordStream in, long index, long term, boolean isWanted) throws IOException {
+        ByteBuffer head = in.next(RecordFormat.ENTRY_BYTES);
+        int length = head.getInt();
+        int crc = head.getInt();
+        in.require(length);
+        boolean isNew = index == nextIndex();
+        if (!isWanted || isNew && !(fits(length) && reserve.test(length))) {
+            in.skip(length);
+            return;
+        }
+        byte[] array = new byte[length];
+        in.read(ByteBuffer.wrap(array));
+        Bytes body = Bytes.wrap(array);
+        if (length < Entry.HEADER_BYTES || Entry.crcOf(body) != crc) {
+            in.end();
+            throw in.damaged("entry " + index + "/" + term + " of group " + group.groupId() + " has a wrong checksum");
+        }
+        Entry entry = new Entry(index, term, body, crc);
+        if (isNew) {
+            entries.add(entry);
+            bytes += length;
+        } else {
+            entries.set((int) (index - from), entry); // Of two entries with the same index, the later one is valid.
+        }
     }
 }

@@ -66,6 +66,20 @@ final class RecordFormat {
 
     private RecordFormat() {}
 
+    /** Returns the size of an item without its entries or its configuration; 0 for an unknown kind. */
+    static int fixedBytes(byte kind) {
+        return switch (kind) {
+            case HARD_STATE -> HARD_STATE_BYTES;
+            case ENTRIES, MOVED_ENTRIES -> ENTRIES_BYTES;
+            case START, REPLACE -> START_BYTES;
+            case DROP -> ITEM_BYTES;
+            case GROUP -> GROUP_BYTES;
+            case REPLICA, TOMBSTONE -> REPLICA_BYTES;
+            case GENESIS -> GENESIS_BYTES;
+            default -> 0;
+        };
+    }
+
     static long aligned(long bytes) {
         return bytes + ALIGNMENT - 1 & -ALIGNMENT;
     }

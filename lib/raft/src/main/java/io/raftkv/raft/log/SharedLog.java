@@ -21,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -481,22 +482,33 @@ public final class SharedLog implements Closeable {
      * @throws LogException if durable data is damaged
      */
     public List<Entry> read(long groupId, long from, long to, long maxBytes) throws IOException {
+        return read(groupId, from, to, maxBytes, length -> true);
+    }
+
+    /**
+     * The same, as far as there is memory.
+     *
+     * @param reserve receives the size of each entry before its allocation. If it returns false, the result ends before that entry
+     */
+    public List<Entry> read(long groupId, long from, long to, long maxBytes, IntPredicate reserve) throws IOException {
         GroupIndex group = groups.get(groupId);
-        return group == null ? List.of() : LogReader.read(group, from, to, maxBytes);
+        return group == null ? List.of() : LogReader.read(group, from, to, maxBytes, reserve);
     }
 
     /**
      * Like {@link #read}, for a caller that will ask for the following entries too. Each call reads a whole record. So if the first record is
      * large, this returns up to half of it, also beyond {@code usualBytes}.
      */
-    public List<Entry> readAhead(long groupId, long from, long to, long usualBytes) throws IOException {
+    public List<Entry> readAhead(long groupId, long from, long to, long usualBytes, IntPredicate reserve)
+            throws IOException {
         GroupIndex group = groups.get(groupId);
         List<Extent> first = group == null ? List.of() : group.locate(from, from, usualBytes);
         return read(
                 groupId,
                 from,
                 to,
-                Math.max(usualBytes, first.isEmpty() ? 0 : first.get(0).bytes() / 2));
+                Math.max(usualBytes, first.isEmpty() ? 0 : first.get(0).bytes() / 2),
+                reserve);
     }
 
     /** Returns whether the free disk space is below {@link RaftOptions#reserveBytes}, as of the last measurement. */

@@ -1,5 +1,6 @@
 package io.raftkv.raft.rollback;
 
+import io.raftkv.raft.Bytes;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftMetrics;
 import io.raftkv.raft.log.LogException;
@@ -168,6 +169,15 @@ public final class BootHandshake implements Transport, Transport.Receiver {
 
     @Override
     public void send(long server, Lane lane, ByteBuffer frame) {
+        transport.send(server, lane, tagged(server, frame));
+    }
+
+    @Override
+    public void send(long server, Lane lane, ByteBuffer head, Bytes tail) {
+        transport.send(server, lane, tagged(server, head), tail);
+    }
+
+    private ByteBuffer tagged(long server, ByteBuffer frame) {
         Peer peer = peer(server);
         if (!peer.isAccepted) {
             greet(server);
@@ -175,7 +185,7 @@ public final class BootHandshake implements Transport, Transport.Receiver {
         BootEpoch accepted = peer.accepted;
         BootEpoch present = epoch;
         FrameCodec.tag(frame, (accepted.boot() == present.boot() ? accepted : present).tag());
-        transport.send(server, lane, frame);
+        return frame;
     }
 
     @Override
@@ -226,6 +236,16 @@ public final class BootHandshake implements Transport, Transport.Receiver {
         } else {
             loop.execute(() -> receiveUnknown(server, peer, frame));
         }
+    }
+
+    @Override
+    public boolean reserve(int frameBytes) {
+        return receiver().reserve(frameBytes);
+    }
+
+    @Override
+    public void release(int frameBytes) {
+        receiver().release(frameBytes);
     }
 
     private Receiver receiver() {

@@ -1,5 +1,6 @@
 package io.raftkv.raft.transport;
 
+import io.raftkv.raft.Bytes;
 import io.raftkv.raft.core.Message;
 import io.raftkv.raft.core.Message.Envelope;
 import java.nio.BufferUnderflowException;
@@ -71,6 +72,18 @@ public final class FrameCodec {
         return sealed(wallClockMs, frame);
     }
 
+    /** A frame in two pieces, for {@link Transport#send(long, Lane, ByteBuffer, Bytes)}. */
+    public record Pieces(ByteBuffer head, Bytes tail) {}
+
+    /** Encodes an append with entries as a frame of its own, without a copy of its last entry. */
+    public static Pieces encodeAppend(long wallClockMs, Envelope envelope) {
+        Message.AppendEntries append = (Message.AppendEntries) envelope.message();
+        Bytes tail = append.entries().get(append.entries().size() - 1).body();
+        ByteBuffer head = ByteBuffer.allocate(HEADER_BYTES + bytes(append) - tail.length());
+        new MessageCodec.Writer(head.position(HEADER_BYTES)).writeHead(envelope, append);
+        return new Pieces(sealed(wallClockMs, head, tail), tail);
+    }
+
     /**
      * Encodes a heartbeat of a server, in place of the heartbeats of its hibernating groups.
      *
@@ -126,11 +139,16 @@ public final class FrameCodec {
 
     /** Writes the header. The content ends at the position of {@code frame}. */
     private static ByteBuffer sealed(long wallClockMs, ByteBuffer frame) {
-        int length = frame.position() - BODY_AT;
+        return sealed(wallClockMs, frame, Bytes.EMPTY);
+    }
+
+    private static ByteBuffer sealed(long wallClockMs, ByteBuffer frame, Bytes tail) {
+        int length = frame.position() - BODY_AT + tail.length();
         frame.putLong(BODY_AT, wallClockMs);
         CRC32C crc = new CRC32C();
         frame.flip();
         crc.update(frame.duplicate().position(BODY_AT));
+        tail.updateCrc(crc);
         return frame.putInt(0, VERSION << 24).putInt(4, length).putInt(8, (int) crc.getValue());
     }
 

@@ -306,6 +306,16 @@ final class MessageCodec {
 
         @Override
         public void onAppendEntries(ReplicaId from, Message.AppendEntries m) {
+            writeUpToLastBody(m).putTo(out);
+        }
+
+        /** Writes an append without the body of its last entry. */
+        void writeHead(Envelope next, Message.AppendEntries append) {
+            envelope = next;
+            writeUpToLastBody(append);
+        }
+
+        private Bytes writeUpToLastBody(Message.AppendEntries m) {
             begin(APPEND_ENTRIES, m)
                     .putLong(m.prevLogIndex())
                     .putLong(m.prevLogTerm())
@@ -313,13 +323,16 @@ final class MessageCodec {
                     .putLong(m.round())
                     .putLong(m.origin())
                     .putInt(m.entries().size());
+            Bytes body = Bytes.EMPTY;
             for (Entry entry : m.entries()) {
+                body.putTo(out);
                 out.putLong(entry.index())
                         .putLong(entry.term())
                         .putInt(entry.crc())
                         .putInt(entry.bytes());
-                entry.body().putTo(out);
+                body = entry.body();
             }
+            return body;
         }
 
         @Override

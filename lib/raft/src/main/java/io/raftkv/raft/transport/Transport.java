@@ -1,5 +1,6 @@
 package io.raftkv.raft.transport;
 
+import io.raftkv.raft.Bytes;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +24,13 @@ public interface Transport extends AutoCloseable {
      */
     void send(long server, Lane lane, ByteBuffer frame);
 
+    /** Sends a frame in two pieces. The tail is a large entry, for whose copy the heap may have no room. */
+    default void send(long server, Lane lane, ByteBuffer head, Bytes tail) {
+        ByteBuffer frame = ByteBuffer.allocate(head.remaining() + tail.length()).put(head);
+        tail.putTo(frame);
+        send(server, lane, frame.flip());
+    }
+
     /**
      * Returns the bytes in the queue of {@link Lane#CONTROL} to {@code server}. Above a limit, the driver creates no
      * new appends for that server.
@@ -44,6 +52,17 @@ public interface Transport extends AutoCloseable {
     interface Receiver {
         /** A frame has arrived. The receiver owns the buffer from now on. */
         void received(long server, ByteBuffer frame);
+
+        /**
+         * Reserves the heap for a frame, before the transport allocates it. If this returns false, the transport should skip the frame. Otherwise
+         * it must call {@link #release}: before {@link #received}, or when the link breaks. A transport need not reserve.
+         */
+        default boolean reserve(int frameBytes) {
+            return true;
+        }
+
+        /** Ends a reservation. */
+        default void release(int frameBytes) {}
 
         /** The link to {@code server} was opened or lost. This is only a hint. */
         void linkChanged(long server, boolean up);

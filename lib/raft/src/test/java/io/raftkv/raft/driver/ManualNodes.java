@@ -285,7 +285,8 @@ final class ManualNodes {
                 long from = node.id;
                 Runnable arrival = () -> {
                     Receiver receiver = receivers.get(server);
-                    if (receiver != null) {
+                    if (receiver != null && receiver.reserve(bytes.length)) {
+                        receiver.release(bytes.length);
                         receiver.received(from, ByteBuffer.wrap(bytes.clone()));
                     }
                 };

@@ -464,7 +464,7 @@ class SharedLogTest {
         readBytes[0] = 0;
         List<Entry> read = new ArrayList<>();
         while (read.size() < written.size()) {
-            read.addAll(large.log.readAhead(1, read.size() + 1, written.size(), 50_000));
+            read.addAll(large.log.readAhead(1, read.size() + 1, written.size(), 50_000, length -> true));
         }
         assertThat(read).isEqualTo(written);
         assertThat(readBytes[0]).isLessThan(3L * 40 * 20_000);

@@ -25,6 +25,8 @@ final class InboundLink extends ByteToMessageDecoder {
 
     /** The frame that is being received, or null. Each piece of it is copied once. */
     private @Nullable ByteBuffer frame;
+    /** The bytes of the present frame that have not arrived. They are skipped if there was no memory for the frame. */
+    private int missing;
 
     InboundLink(NettyTransport transport) {
         this.transport = transport;
@@ -36,21 +38,28 @@ final class InboundLink extends ByteToMessageDecoder {
         if (peer == 0 && !readHandshake(context, in)) {
             return;
         }
-        for (ByteBuffer next = frame(context, in); next != null; next = frame(context, in)) {
-            int count = Math.min(next.remaining(), in.readableBytes());
-            in.readBytes(next.array(), next.arrayOffset() + next.position(), count);
-            if (next.position(next.position() + count).hasRemaining()) {
-                return;
+        while (missing > 0 || beginFrame(context, in)) {
+            ByteBuffer present = frame;
+            int count = Math.min(missing, in.readableBytes());
+            if (present == null) {
+                in.skipBytes(count);
+            } else {
+                in.readBytes(present.array(), present.capacity() - missing, count);
             }
-            frame = null;
-            transport.received(peer, next.flip());
+            missing -= count;
+            if (missing > 0) {
+                return;
+            } else if (present != null) {
+                releaseFrame();
+                transport.received(peer, present);
+            }
         }
     }
 
-    /** Returns the frame to which the next bytes belong, or null if its length is missing or wrong. */
-    private @Nullable ByteBuffer frame(ChannelHandlerContext context, ByteBuf in) {
-        if (frame != null || in.readableBytes() < Integer.BYTES) {
-            return frame;
+    /** Reads the length of the next frame. Returns false if it is missing or wrong. */
+    private boolean beginFrame(ChannelHandlerContext context, ByteBuf in) {
+        if (in.readableBytes() < Integer.BYTES) {
+            return false;
         }
         int length = in.readInt();
         if (length < 0 || length > FrameCodec.MAX_BYTES) {
@@ -61,10 +70,18 @@ final class InboundLink extends ByteToMessageDecoder {
                     FrameCodec.MAX_BYTES);
             in.skipBytes(in.readableBytes());
             context.close();
-            return null;
+            return false;
         }
-        frame = ByteBuffer.allocate(length);
-        return frame;
+        missing = length;
+        frame = transport.reserve(length) ? ByteBuffer.allocate(length) : null;
+        return true;
+    }
+
+    private void releaseFrame() {
+        if (frame != null) {
+            transport.release(frame.capacity());
+            frame = null;
+        }
     }
 
     private boolean readHandshake(ChannelHandlerContext context, ByteBuf in) {
@@ -115,6 +132,7 @@ final class InboundLink extends ByteToMessageDecoder {
     @Override
     public void channelInactive(ChannelHandlerContext context) throws Exception {
         super.channelInactive(context);
+        releaseFrame();
         if (peer != 0) {
             transport.lost(peer, lane, context.channel());
         }

@@ -14,6 +14,7 @@ import io.raftkv.net.SocketIo;
 import io.raftkv.net.tls.ClientTls;
 import io.raftkv.net.tls.PeerKey;
 import io.raftkv.net.tls.ServerTls;
+import io.raftkv.raft.Bytes;
 import io.raftkv.raft.transport.Lane;
 import io.raftkv.raft.transport.Transport;
 import java.io.IOException;
@@ -21,6 +22,7 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongFunction;
 import java.util.function.LongPredicate;
@@ -156,9 +158,14 @@ public final class NettyTransport implements Transport {
 
     @Override
     public void send(long server, Lane lane, ByteBuffer frame) {
+        send(server, lane, frame, Bytes.EMPTY);
+    }
+
+    @Override
+    public void send(long server, Lane lane, ByteBuffer head, Bytes tail) {
         if (!closed && maySendTo.test(server)) {
             links.computeIfAbsent(new LinkKey(server, lane), key -> new OutboundLink(this, server, lane))
-                    .send(frame);
+                    .send(head, tail);
         }
     }
 
@@ -254,6 +261,15 @@ public final class NettyTransport implements Transport {
         if (accepted.remove(new LinkKey(server, lane), channel)) {
             linkChanged(server, lane, false);
         }
+    }
+
+    boolean reserve(int frameBytes) {
+        Receiver to = receiver;
+        return to != null && to.reserve(frameBytes);
+    }
+
+    void release(int frameBytes) {
+        Objects.requireNonNull(receiver).release(frameBytes);
     }
 
     void received(long server, ByteBuffer frame) {

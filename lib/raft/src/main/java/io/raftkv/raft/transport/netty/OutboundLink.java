@@ -10,6 +10,7 @@ import io.netty.channel.socket.SocketChannel;
 import io.raftkv.net.HostLookup;
 import io.raftkv.net.SocketIo;
 import io.raftkv.net.tls.ClientTls;
+import io.raftkv.raft.Bytes;
 import io.raftkv.raft.transport.Lane;
 import io.raftkv.raft.transport.netty.Handshake.Reply;
 import java.net.InetAddress;
@@ -91,7 +92,7 @@ final class OutboundLink {
         return queued.get();
     }
 
-    void send(ByteBuffer frame) {
+    void send(ByteBuffer head, Bytes tail) {
         Channel channel = up;
         if (channel == null) {
             connect();
@@ -100,7 +101,7 @@ final class OutboundLink {
         if (isSilent()) {
             connect();
         }
-        int length = frame.remaining();
+        int length = head.remaining() + tail.length();
         if (queued.get() > 0 && System.nanoTime() - progressNanos > STALLED_NANOS) {
             LOG.warn("{} has received no data for 5 s; closing the link and connecting again", transport.nameOf(peer));
             channel.close();
@@ -110,7 +111,10 @@ final class OutboundLink {
             return;
         }
         ByteBuf out = channel.alloc().directBuffer(Integer.BYTES + length);
-        out.writeInt(length).writeBytes(frame);
+        out.writeInt(length).writeBytes(head);
+        if (!tail.isEmpty()) {
+            out.writeBytes(tail.asByteBuffer());
+        }
         if (queued.getAndAdd(length) == 0) {
             progressNanos = System.nanoTime();
         }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -11,6 +12,7 @@ import io.raftkv.net.SocketIo;
 import io.raftkv.net.tls.CertificateBuilder;
 import io.raftkv.net.tls.IssuedCertificate;
 import io.raftkv.net.tls.PeerKey;
+import io.raftkv.raft.Bytes;
 import io.raftkv.raft.transport.Lane;
 import io.raftkv.raft.transport.Transport;
 import java.io.IOException;
@@ -32,6 +34,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -47,6 +50,8 @@ class NettyTransportTest {
     private final class Node implements Transport.Receiver, AutoCloseable {
         final NettyTransport transport;
         final Queue<String> events = new ConcurrentLinkedQueue<>();
+        final AtomicLong reserved = new AtomicLong();
+        volatile int room = Integer.MAX_VALUE;
 
         Node(String cluster, long id) throws IOException {
             this(cluster, id, null);
@@ -57,6 +62,18 @@ class NettyTransportTest {
             transport.start(this);
             addresses.put(
                     id, new InetSocketAddress("127.0.0.1", transport.listen(new InetSocketAddress("127.0.0.1", 0))));
+        }
+
+        @Override
+        public boolean reserve(int frameBytes) {
+            boolean fits = frameBytes <= room;
+            reserved.addAndGet(fits ? frameBytes : 0);
+            return fits;
+        }
+
+        @Override
+        public void release(int frameBytes) {
+            reserved.addAndGet(-frameBytes);
         }
 
         @Override
@@ -128,6 +145,40 @@ class NettyTransportTest {
             await().until(() -> a.transport.queuedBytes(2) == 0);
             b.close();
             await().until(() -> a.events.contains("2 down"));
+        }
+    }
+
+    @Test
+    void skipsAFrameWithoutRoomAndKeepsTheLink() throws IOException {
+        try (Node a = new Node("c", 1);
+                Node b = new Node("c", 2)) {
+            b.room = 1_000;
+            await().until(() -> {
+                a.send(2, "hello");
+                return b.events.contains("1:hello");
+            });
+
+            a.send(2, "x".repeat(1_000_000));
+            a.transport.send(2, Lane.CONTROL, StandardCharsets.UTF_8.encode("head "), Bytes.utf8("tail"));
+
+            await().until(() -> b.events.contains("1:head tail"));
+            assertThat(b.events).containsOnly("1 up", "1:hello", "1:head tail");
+            assertThat(b.reserved).hasValue(0);
+        }
+    }
+
+    @Test
+    void releasesAFrameWhoseLinkBreaks() throws IOException {
+        try (Node b = new Node("c", 2)) {
+            try (Socket link = new Socket()) {
+                link.connect(addresses.get(2L));
+                ByteBuf bytes = Unpooled.buffer();
+                new Handshake(Lane.CONTROL, 1, 2, "c").writeTo(bytes);
+                link.getOutputStream()
+                        .write(ByteBufUtil.getBytes(bytes.writeInt(1_000_000).writeZero(100)));
+                await().until(() -> b.reserved.get() == 1_000_000);
+            }
+            await().until(() -> b.reserved.get() == 0);
         }
     }
 
