@@ -335,6 +335,9 @@ final class CoordinatorNode implements NodeChannel.Listener, AutoCloseable {
             o.electionMinMs = config.raft().electionMinMs();
             o.electionMaxMs = config.raft().electionMaxMs();
             o.segmentBytes = LOG_SEGMENT_BYTES;
+            // The frames to a peer wait in the heap.
+            o.maxPeerQueueBytes = NodeChannel.WINDOW_BYTES;
+            o.maxInflightBytes = NodeChannel.WINDOW_BYTES;
         });
         RaftServerBuilder builder = RaftServer.builder()
                 .clusterId(cluster.id().toString())

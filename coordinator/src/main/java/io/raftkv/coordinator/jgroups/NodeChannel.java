@@ -8,10 +8,12 @@ import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jgroups.Address;
 import org.jgroups.BytesMessage;
 import org.jgroups.JChannel;
@@ -29,18 +31,30 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Frames of one sender arrive in order. A frame is dropped if the address of the peer is not known, or its queue is full.
  *
+ * <p>JGroups keeps each frame until the peer has acknowledged it, and has no limit for a peer outside its view. So such a peer is <i>silent</i>
+ * after {@link #WINDOW_BYTES} without a frame from it. It then gets only short frames of Raft, in any order, and JGroups keeps none of them.
+ *
  * <p>Threads: any. The listener is called on threads of JGroups and must not block.
  */
 public final class NodeChannel implements AutoCloseable {
+    /** The bytes that may be on their way to a peer before its senders should wait. */
+    public static final int WINDOW_BYTES = 512 << 10;
+
     private static final Logger LOG = LoggerFactory.getLogger(NodeChannel.class);
     private static final long MAX_QUEUED_BYTES = 64L * 1024 * 1024;
     /** Announcements overtake other frames and need no credits. */
     private static final Message.Flag[] ANNOUNCEMENT_FLAGS = {Message.Flag.OOB, Message.Flag.NO_FC};
 
+    private static final Message.Flag[] SILENT_FLAGS = {Message.Flag.NO_RELIABILITY, Message.Flag.NO_FC};
+    /** Heartbeats and votes are shorter. */
+    private static final int SHORT_BYTES = 512;
+    /** The heap of a message of JGroups, besides its frame. */
+    private static final int MESSAGE_BYTES = 256;
+
     private final Options options;
     private final JChannel channel;
     private final Map<Long, Address> addresses = new ConcurrentHashMap<>();
-    private final Map<Long, SendQueue> queues = new ConcurrentHashMap<>();
+    private final Map<Long, Outlet> outlets = new ConcurrentHashMap<>();
     private final Set<String> refusedOnce = ConcurrentHashMap.newKeySet();
     private final SendQueue announcements;
     private volatile Set<Address> view = Set.of();
@@ -145,7 +159,7 @@ public final class NodeChannel implements AutoCloseable {
         if (closed || !addresses.containsKey(node)) {
             return false;
         }
-        return queues.computeIfAbsent(node, this::newQueue).offer(frame(type, body));
+        return outlets.computeIfAbsent(node, Outlet::new).offer(type, body);
     }
 
     /** Sends an announcement to all reachable nodes. */
@@ -153,10 +167,10 @@ public final class NodeChannel implements AutoCloseable {
         announcements.offer(frame(FrameType.ANNOUNCEMENT, body));
     }
 
-    /** Returns the bytes of the pending frames to a node. */
+    /** Returns the heap of the frames to a node that wait here, or that were sent since the last frame from that node. */
     public long queuedBytes(long node) {
-        SendQueue queue = queues.get(node);
-        return queue == null ? 0 : queue.queuedBytes();
+        Outlet outlet = outlets.get(node);
+        return outlet == null ? 0 : outlet.queue.queuedBytes() + outlet.unansweredBytes.get();
     }
 
     /** Returns the ids of the nodes that JGroups considers alive, without this node. */
@@ -168,16 +182,6 @@ public final class NodeChannel implements AutoCloseable {
             }
         });
         return nodes;
-    }
-
-    private SendQueue newQueue(long node) {
-        String name = "raftkv-coordinator-send-" + Long.toHexString(node);
-        return new SendQueue(name, MAX_QUEUED_BYTES, frame -> {
-            Address address = addresses.get(node);
-            if (address != null) {
-                sendNow(address, frame);
-            }
-        });
     }
 
     private ByteBuffer frame(FrameType type, ByteBuffer body) {
@@ -202,15 +206,50 @@ public final class NodeChannel implements AutoCloseable {
     public void close() {
         closed = true;
         announcements.close();
-        queues.values().forEach(SendQueue::close);
+        outlets.values().forEach(outlet -> outlet.queue.close());
         channel.close();
         try {
             announcements.join();
-            for (SendQueue queue : queues.values()) {
-                queue.join();
+            for (Outlet outlet : outlets.values()) {
+                outlet.queue.join();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Sends the frames to one node. */
+    private final class Outlet {
+        private final long node;
+        private final AtomicLong unansweredBytes = new AtomicLong();
+        private final SendQueue queue;
+
+        Outlet(long node) {
+            this.node = node;
+            this.queue =
+                    new SendQueue("raftkv-coordinator-send-" + Long.toHexString(node), MAX_QUEUED_BYTES, this::send);
+        }
+
+        boolean offer(FrameType type, ByteBuffer body) {
+            boolean isAllowed = !isSilent() || type == FrameType.RAFT && queue.queuedBytes() == 0;
+            return isAllowed && queue.offer(frame(type, body));
+        }
+
+        private void send(ByteBuffer frame) {
+            if (!isSilent()) {
+                unansweredBytes.addAndGet(MESSAGE_BYTES + frame.remaining());
+                sendNow(address(), frame);
+            } else if (frame.remaining() <= SHORT_BYTES) {
+                sendNow(address(), frame, SILENT_FLAGS);
+            }
+        }
+
+        private boolean isSilent() {
+            return unansweredBytes.get() > WINDOW_BYTES && !view.contains(address());
+        }
+
+        private Address address() {
+            return Objects.requireNonNull(addresses.get(node));
         }
     }
 
@@ -274,6 +313,10 @@ public final class NodeChannel implements AutoCloseable {
 
         private void learn(long node, Address address) {
             Address before = addresses.put(node, address);
+            Outlet outlet = outlets.get(node);
+            if (outlet != null) {
+                outlet.unansweredBytes.set(0);
+            }
             if (!address.equals(before)) {
                 LOG.debug("node {} is at {}", Long.toHexString(node), address);
                 listener.linkChanged(node, true);

@@ -106,7 +106,28 @@ class NodeChannelTest {
             assertThat(raft(two).get(i)).isEqualTo("1 RAFT frame " + i);
         }
         assertThat(raft(two).get(200)).isEqualTo("1 RAFT 3000000");
+        assertThat(two.send(1, "received")).isTrue();
         Awaitility.await().atMost(LONG).until(() -> one.channel.queuedBytes(2) == 0);
+    }
+
+    @Test
+    void aDeadPeerCostsOneWindowAndGetsFramesAfterItsRestart() throws IOException {
+        Node one = new Node(1, CLUSTER, FreePorts.next(), List.of());
+        new Node(2, CLUSTER, FreePorts.next(), List.of());
+        acquaint();
+        nodes.remove(1).channel.close();
+        Awaitility.await().atMost(LONG).until(() -> one.channel.reachable().isEmpty());
+
+        for (int i = 0; i < 20_000; i++) {
+            one.send(2, i % 100 == 0 ? "x".repeat(50_000) : "heartbeat");
+        }
+        Awaitility.await().atMost(LONG).untilAsserted(() -> assertThat(one.channel.queuedBytes(2))
+                .isBetween((long) NodeChannel.WINDOW_BYTES, NodeChannel.WINDOW_BYTES + 51_000L));
+
+        Node again = new Node(2, CLUSTER, FreePorts.next(), List.of());
+        acquaint();
+        assertThat(one.send(2, "x".repeat(1_000_000))).isTrue();
+        Awaitility.await().atMost(LONG).until(() -> raft(again).contains("1 RAFT 1000000"));
     }
 
     private static List<String> raft(Node node) {
