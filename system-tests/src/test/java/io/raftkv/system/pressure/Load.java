@@ -59,6 +59,11 @@ final class Load implements AutoCloseable {
             return connection;
         }
 
+        synchronized void closeSome() {
+            all.removeIf(Connection::isClosed);
+            all.stream().limit(100).forEach(Connection::close);
+        }
+
         synchronized void close() {
             isClosed = true;
             all.forEach(Connection::close);
@@ -184,6 +189,20 @@ final class Load implements AutoCloseable {
         working.close();
         await("the end of the operators").atMost(OPERATOR_PATIENCE).until(() -> haveEnded(operators));
         assertNoFailure();
+    }
+
+    /** Closes held connections while they leave a server no memory for the clients of the checks. */
+    void makeRoomForClients(int server) {
+        cluster.eventually("port " + server + " accepts clients", () -> {
+            try (Connection connection = new Connection(server)) {
+                return connection.require("PING");
+            } catch (IOException e) {
+                if (e.toString().contains("no memory for a further client")) {
+                    held.closeSome();
+                }
+                throw e;
+            }
+        });
     }
 
     /** Closes the held connections, and waits for the clients. */

@@ -35,6 +35,7 @@ class PressureIT {
     private static final String NODE_SEEDS = System.getProperty("pressure.nodeSeeds", Series.NODE_SEEDS);
     private static final String USERS = System.getProperty("pressure.users", "");
     private static final Duration TIME = Duration.ofSeconds(Integer.getInteger("pressure.seconds", 4));
+    private static final int FAILURE_LINES = 12;
 
     @TempDir
     Path folder;
@@ -77,7 +78,8 @@ class PressureIT {
                     System.out.println("passed " + title + ": " + outcome.times());
                 } catch (IOException | RuntimeException | AssertionError e) {
                     String failure = "FAILED " + title + ": " + e.toString().strip();
-                    failures.add(failure.lines().findFirst().orElseThrow());
+                    // A build server shows only the summary. That needs the accounts and the largest classes.
+                    failures.add(failure.lines().limit(FAILURE_LINES).collect(Collectors.joining("\n")));
                     System.out.println(failure);
                     System.out.printf(
                             "repeat: ./mvnw -pl system-tests -am verify -Dtest=none -Dsurefire.failIfNoSpecifiedTests=false"

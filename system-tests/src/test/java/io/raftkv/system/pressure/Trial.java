@@ -63,6 +63,7 @@ final class Trial implements AutoCloseable {
             load.start();
             load.lasts(time);
             load.stop();
+            cluster.servers().forEach(load::makeRoomForClients);
             cluster.servers().forEach(cluster::awaitPing);
             if (cluster.setup().areNodes() && !hasVictim) {
                 assertThat(cluster.termAndSessions())
