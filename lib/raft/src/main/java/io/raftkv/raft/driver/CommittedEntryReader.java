@@ -148,6 +148,7 @@ final class CommittedEntryReader {
     /** The replica was closed, or a snapshot replaces its state. */
     void close() {
         wanted = 0;
+        retries = 0;
         dropBatch();
     }
 }

@@ -74,7 +74,7 @@ final class EntryFetcher {
         this.scheduler = scheduler;
     }
 
-    /** Without memory, the replica receives no entries, and asks again after its next heartbeat. */
+    /** Without memory, the replica receives no entries, and asks again. */
     void fetch(Effect.Fetch effect) {
         TransitMemory.Reservation memory = transit.newReservation();
         pending.add(memory);
@@ -100,7 +100,9 @@ final class EntryFetcher {
 
     private void fetched(ReplicaId peer, List<Entry> entries, TransitMemory.Reservation memory) {
         int bytes = bytesToThrottle(peer, entries);
-        if (bytes == 0) {
+        if (entries.isEmpty() && memory.wasRefused()) {
+            replica.loop().schedule(TransitMemory.RETRY_NANOS, () -> provide(peer, entries, memory));
+        } else if (bytes == 0) {
             provide(peer, entries, memory);
         } else {
             throttle.run(bytes, replica.loop(), () -> provide(peer, entries, memory));

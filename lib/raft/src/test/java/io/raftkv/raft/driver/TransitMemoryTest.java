@@ -127,7 +127,11 @@ class TransitMemoryTest {
         leaveServer3Behind();
         heaps.get(1).size = LARGE - 1;
 
-        nodes.advance(3_000);
+        for (int ms = 0; ms < 1_000; ms++) {
+            group(1).read(() -> 1); // Its heartbeat must not start another read of the disk.
+            nodes.advance(1);
+        }
+        assertThat(heaps.get(1).refusals).isBetween(1, 11);
         assertThat(hasCaughtUp(3)).isFalse();
 
         heaps.get(1).size = LARGE + 1_000;

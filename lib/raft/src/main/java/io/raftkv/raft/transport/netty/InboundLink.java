@@ -11,6 +11,7 @@ import io.raftkv.raft.transport.Lane;
 import io.raftkv.raft.transport.netty.Handshake.Reply;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,9 +25,13 @@ final class InboundLink extends ByteToMessageDecoder {
     private Lane lane = Lane.CONTROL;
 
     /** The frame that is being received, or null. Each piece of it is copied once. */
-    private @Nullable ByteBuffer frame;
+    private byte @Nullable [] frame;
     /** The bytes of the present frame that have not arrived. They are skipped if there was no memory for the frame. */
     private int missing;
+    /** Whether a timer watches the frames, and whether bytes have arrived since its last look. */
+    private boolean isWatched;
+
+    private boolean hasProgress;
 
     InboundLink(NettyTransport transport) {
         this.transport = transport;
@@ -39,19 +44,21 @@ final class InboundLink extends ByteToMessageDecoder {
             return;
         }
         while (missing > 0 || beginFrame(context, in)) {
-            ByteBuffer present = frame;
+            byte[] present = frame;
             int count = Math.min(missing, in.readableBytes());
             if (present == null) {
                 in.skipBytes(count);
             } else {
-                in.readBytes(present.array(), present.capacity() - missing, count);
+                in.readBytes(present, present.length - missing, count);
             }
             missing -= count;
+            hasProgress = true;
             if (missing > 0) {
+                watch(context);
                 return;
             } else if (present != null) {
                 releaseFrame();
-                transport.received(peer, present);
+                transport.received(peer, ByteBuffer.wrap(present));
             }
         }
     }
@@ -73,13 +80,33 @@ final class InboundLink extends ByteToMessageDecoder {
             return false;
         }
         missing = length;
-        frame = transport.reserve(length) ? ByteBuffer.allocate(length) : null;
+        frame = transport.reserve(length) ? new byte[length] : null;
         return true;
+    }
+
+    /** A peer whose machine stops within a frame would keep its memory for ever. */
+    private void watch(ChannelHandlerContext context) {
+        if (!isWatched) {
+            isWatched = true;
+            context.executor()
+                    .schedule(() -> closeIfStalled(context), OutboundLink.STALLED_NANOS, TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private void closeIfStalled(ChannelHandlerContext context) {
+        isWatched = false;
+        if (frame != null && hasProgress) {
+            hasProgress = false;
+            watch(context);
+        } else if (frame != null) {
+            LOG.warn("{} has stopped within a frame; closing its link", transport.nameOf(peer));
+            context.close();
+        }
     }
 
     private void releaseFrame() {
         if (frame != null) {
-            transport.release(frame.capacity());
+            transport.release(frame.length);
             frame = null;
         }
     }

@@ -38,7 +38,7 @@ final class OutboundLink {
     private static final Logger LOG = LoggerFactory.getLogger(OutboundLink.class);
 
     private static final long MAX_QUEUED_BYTES = 64 << 20;
-    private static final long STALLED_NANOS = TimeUnit.SECONDS.toNanos(5);
+    static final long STALLED_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final int WELCOME_TIMEOUT_MS = 2000;
 

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoopGroup;
+import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.net.SocketIo;
 import io.raftkv.net.tls.CertificateBuilder;
@@ -168,17 +168,26 @@ class NettyTransportTest {
     }
 
     @Test
-    void releasesAFrameWhoseLinkBreaks() throws IOException {
+    void releasesAFrameWhoseSenderStops() throws IOException {
         try (Node b = new Node("c", 2)) {
-            try (Socket link = new Socket()) {
-                link.connect(addresses.get(2L));
-                ByteBuf bytes = Unpooled.buffer();
-                new Handshake(Lane.CONTROL, 1, 2, "c").writeTo(bytes);
-                link.getOutputStream()
-                        .write(ByteBufUtil.getBytes(bytes.writeInt(1_000_000).writeZero(100)));
-                await().until(() -> b.reserved.get() == 1_000_000);
+            EmbeddedChannel link = new EmbeddedChannel(new InboundLink(b.transport));
+            link.freezeTime();
+            ByteBuf begin = Unpooled.buffer();
+            new Handshake(Lane.CONTROL, 1, 2, "c").writeTo(begin);
+            link.writeInbound(begin.writeInt(1_000_000));
+            for (int i = 0; i < 5; i++) {
+                link.writeInbound(Unpooled.buffer().writeZero(100));
+                link.advanceTimeBy(OutboundLink.STALLED_NANOS, TimeUnit.NANOSECONDS);
+                link.runPendingTasks();
+                assertThat(b.reserved).as("a slow sender keeps its frame").hasValue(1_000_000);
             }
-            await().until(() -> b.reserved.get() == 0);
+
+            link.advanceTimeBy(OutboundLink.STALLED_NANOS, TimeUnit.NANOSECONDS);
+            link.runPendingTasks();
+
+            assertThat(link.isOpen()).isFalse();
+            link.finishAndReleaseAll();
+            assertThat(b.reserved).hasValue(0);
         }
     }
 
