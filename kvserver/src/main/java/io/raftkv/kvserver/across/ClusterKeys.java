@@ -12,6 +12,7 @@ import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.plain.DatabaseShards;
 import io.raftkv.kvserver.plain.FollowingWait;
+import io.raftkv.kvserver.plain.OwnReply;
 import io.raftkv.kvserver.plain.WaitingCommand;
 import io.raftkv.kvserver.pubsub.PlainCache;
 import io.raftkv.protocol.AcrossSlots;

@@ -2,7 +2,6 @@ package io.raftkv.kvserver.feed;
 
 import io.netty.channel.EventLoop;
 import io.raftkv.access.User;
-import io.raftkv.kvserver.across.OwnReply;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Decimal;
@@ -10,6 +9,7 @@ import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.command.feed.FeedFilter;
 import io.raftkv.kvserver.plain.DatabaseShards;
 import io.raftkv.kvserver.plain.FeedWork;
+import io.raftkv.kvserver.plain.OwnReply;
 import io.raftkv.kvserver.plain.ShardClient;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.Handlers;

@@ -9,6 +9,7 @@ import io.raftkv.protocol.ScriptError;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.RaftException;
 import io.raftkv.resp.ConnectionLost;
+import io.raftkv.resp.PackedItems;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespLimits;
 import io.raftkv.resp.RespValue;
@@ -224,7 +225,7 @@ final class LeaderConnection {
     }
 
     private static RespValue decoded(RespValue value) {
-        return value instanceof RespValue.Bulk bulk ? RespValue.ofBytes(bulk.bytes()) : value;
+        return value instanceof RespValue.Bulk bulk ? PackedItems.decode(bulk.bytes()) : value;
     }
 
     private void lost() {

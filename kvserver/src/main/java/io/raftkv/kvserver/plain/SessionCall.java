@@ -49,7 +49,7 @@ final class SessionCall extends LeaderCall {
         ErrorCode code = ErrorCode.of(value);
         if (code != ErrorCode.SESSIONEXPIRED) {
             if (code != ErrorCode.UNKNOWN) {
-                sessions.release(session, !value.isNull());
+                sessions.release(session, value);
             }
             result.accept(value);
             if (mayBeDone()) {

@@ -1,11 +1,13 @@
 package io.raftkv.kvserver.plain;
 
+import io.netty.channel.EventLoop;
 import io.raftkv.kvserver.shard.SessionToken;
 import io.raftkv.raft.transport.netty.NettyLoop;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -18,8 +20,12 @@ import java.util.function.Consumer;
 final class Sessions {
     /** Sessions that were idle for longer are left to expire. Half of the default time to live, as a command may first wait for its keys. */
     private static final long MAX_IDLE_NANOS = TimeUnit.MINUTES.toNanos(5);
+    /** All replicas keep a result until the next write of its session, which may never come. So an empty write follows a larger result. */
+    private static final long KEPT_BYTES = 1 << 20;
 
     private final NettyLoop loop;
+    private final LeaderLink ofAllClients;
+    private final Reply noClient;
     /** Sessions without a write in progress. The one that was used last is first. */
     private final Deque<Session> idle = new ArrayDeque<>();
 
@@ -39,8 +45,10 @@ final class Sessions {
         }
     }
 
-    Sessions(NettyLoop loop) {
-        this.loop = loop;
+    Sessions(LeaderLink ofAllClients, EventLoop loop) {
+        this.loop = new NettyLoop(loop);
+        this.ofAllClients = ofAllClients;
+        this.noClient = new OwnReply(loop);
     }
 
     /** Returns a session that {@link #release} takes back. */
@@ -75,6 +83,20 @@ final class Sessions {
         } else {
             idle.addLast(session);
         }
+    }
+
+    /** Takes back a session whose last work has ended with this result. */
+    void release(Session session, RespValue result) {
+        if (session == Session.NONE || result.heapBytes() <= KEPT_BYTES) {
+            release(session, !result.isNull());
+            return;
+        }
+        ShardWork nothing = new ShardWork.Write(session.token, ++session.sequence, List.of());
+        LeaderCall.repeat(ofAllClients, loop, nothing, noClient, value -> {
+            if (!value.isError()) { // Otherwise the session expires with its result.
+                release(session, true);
+            }
+        });
     }
 
     /** Notes that a session has expired. The idle ones have been idle for longer. */

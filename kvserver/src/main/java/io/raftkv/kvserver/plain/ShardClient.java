@@ -45,7 +45,7 @@ public final class ShardClient {
     }
 
     ShardClient(LeaderLink link, EventLoop loop) {
-        this(new NettyLoop(loop), link, new Sessions(new NettyLoop(loop)), new TryOdds());
+        this(new NettyLoop(loop), link, new Sessions(link, loop), new TryOdds());
     }
 
     private ShardClient(NettyLoop loop, LeaderLink link, Sessions sessions, TryOdds odds) {

@@ -31,6 +31,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
     private final Tab growth;
     private final Tab command;
     private final Tab arguments;
+    private final Tab results;
     private final Tab base;
     private final Tab dropped;
 
@@ -60,6 +61,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
         this.growth = memory.longWrites.tab();
         this.command = memory.longWrites.tab();
         this.arguments = memory.longWrites.tab();
+        this.results = memory.longWrites.tab();
         this.base = memory.base.tab();
         this.dropped = memory.droppedStates.tab();
         base.set(REPLICA_BYTES);
@@ -123,6 +125,11 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
     /** The same, for its decoded arguments. */
     public synchronized void countArguments(long bytes) {
         count(arguments, bytes);
+    }
+
+    /** States the size of the results of long writes that no other account has yet. */
+    public synchronized void countResults(long bytes) {
+        results.set(isClosed ? 0 : bytes);
     }
 
     private void count(Tab passing, long bytes) {
@@ -208,6 +215,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
         longWrite.set(0);
         command.set(0);
         arguments.set(0);
+        results.set(0);
         isClosed = true;
         notifyAll();
     }

@@ -18,6 +18,7 @@ import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.shard.delivery.Delivery;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.ForwardedReply;
+import io.raftkv.resp.PackedItems;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
@@ -144,7 +145,7 @@ final class ForwardCommand implements CommandHandler {
 
     /** The protocol itself does not distinguish all types. */
     private static RespValue encoded(RespValue value) {
-        return value.isError() ? value : RespValue.bulk(value.toBytes());
+        return value.isError() ? value : RespValue.bulk(PackedItems.encode(value));
     }
 
     /** From now on, the connection belongs to one client with a cache. */

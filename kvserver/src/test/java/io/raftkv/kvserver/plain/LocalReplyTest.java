@@ -3,7 +3,6 @@ package io.raftkv.kvserver.plain;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.channel.embedded.EmbeddedChannel;
-import io.raftkv.kvserver.across.OwnReply;
 import io.raftkv.resp.ForwardedReply;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;

@@ -3,6 +3,7 @@ package io.raftkv.resp;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,11 +71,7 @@ final class RespEncoder {
      */
     static byte[] toBytes(RespValue value) {
         List<ByteBuf> parts = new ArrayList<>(1);
-        RespEncoder encoder = new RespEncoder(least -> Unpooled.buffer(Math.max(least, FIRST_HEAP_BYTES)), parts::add);
-        encoder.protocol(3);
-        encoder.isExact = true;
-        encoder.value(value);
-        encoder.drain();
+        encodeExactly(value, parts::add);
         int length = 0;
         for (ByteBuf part : parts) {
             length = Math.addExact(length, part.readableBytes());
@@ -87,6 +84,29 @@ final class RespEncoder {
             part.release();
         }
         return whole;
+    }
+
+    /** Like {@link #toBytes}, with half of the memory and twice the time. */
+    static byte[] toBytesInTwoPasses(RespValue value) {
+        int[] length = {0};
+        encodeExactly(value, part -> {
+            length[0] = Math.addExact(length[0], part.readableBytes());
+            part.release();
+        });
+        ByteBuffer whole = ByteBuffer.allocate(length[0]);
+        encodeExactly(value, part -> {
+            whole.put(part.nioBuffer());
+            part.release();
+        });
+        return whole.array();
+    }
+
+    private static void encodeExactly(RespValue value, Consumer<ByteBuf> parts) {
+        RespEncoder encoder = new RespEncoder(least -> Unpooled.buffer(Math.max(least, FIRST_HEAP_BYTES)), parts);
+        encoder.protocol(3);
+        encoder.isExact = true;
+        encoder.value(value);
+        encoder.drain();
     }
 
     int protocol() {

@@ -63,14 +63,14 @@ public sealed interface RespValue {
 
     record Array(List<RespValue> items) implements RespValue {
         public Array {
-            items = List.copyOf(items);
+            items = PackedItems.copyOf(items);
         }
     }
 
     /** A map as a flat list (key, value, key, value) in the sender's order. */
     record MapValue(List<RespValue> keysAndValues) implements RespValue {
         public MapValue {
-            keysAndValues = List.copyOf(keysAndValues);
+            keysAndValues = PackedItems.copyOf(keysAndValues);
             if (keysAndValues.size() % 2 != 0) {
                 throw new IllegalArgumentException("a map needs pairs, not " + keysAndValues.size() + " values");
             }
@@ -80,7 +80,7 @@ public sealed interface RespValue {
     /** Pairs as a flat list. RESP3 peers receive an array of pairs, RESP2 peers the flat array. */
     record Pairs(List<RespValue> flat) implements RespValue {
         public Pairs {
-            flat = List.copyOf(flat);
+            flat = PackedItems.copyOf(flat);
             if (flat.size() % 2 != 0) {
                 throw new IllegalArgumentException("pairs need an even number of values, not " + flat.size());
             }
@@ -90,7 +90,7 @@ public sealed interface RespValue {
     /** A map as a flat list. RESP2 peers receive an array of pairs, not the flat array. */
     record PairedMap(List<RespValue> keysAndValues) implements RespValue {
         public PairedMap {
-            keysAndValues = List.copyOf(keysAndValues);
+            keysAndValues = PackedItems.copyOf(keysAndValues);
             if (keysAndValues.size() % 2 != 0) {
                 throw new IllegalArgumentException("a map needs pairs, not " + keysAndValues.size() + " values");
             }
@@ -100,7 +100,7 @@ public sealed interface RespValue {
     /** A push message of RESP3, sent independently of the order of replies. The first item names its kind. */
     record Push(List<RespValue> items) implements RespValue {
         public Push {
-            items = List.copyOf(items);
+            items = PackedItems.copyOf(items);
         }
     }
 
@@ -344,20 +344,16 @@ public sealed interface RespValue {
         throw new RespTypeException("an error", this);
     }
 
-    /** Returns the approximate bytes that this value takes in the heap. The number depends only on the value. */
+    /** Returns the approximate bytes that this value takes in the heap. */
     default long heapBytes() {
         if (this instanceof Bulk v) {
             return RespConstants.OBJECT_BYTES + (long) v.bytes().length;
         } else if (this instanceof Verbatim v) {
             return RespConstants.OBJECT_BYTES + 2L * v.text().length();
         }
-        List<RespValue> items = List.of();
-        if (this instanceof Pairs v) {
-            items = v.flat();
-        } else if (this instanceof PairedMap v) {
-            items = v.keysAndValues();
-        } else if (this instanceof Array || this instanceof MapValue || this instanceof SetValue) {
-            items = asList();
+        List<RespValue> items = PackedItems.itemsOf(this);
+        if (items instanceof PackedItems packed) {
+            return packed.heapBytes();
         }
         long sum = RespConstants.OBJECT_BYTES;
         for (RespValue item : items) {

@@ -201,7 +201,7 @@ final class ValueDecoder {
         return null;
     }
 
-    private static RespValue aggregate(char type, List<RespValue> items) {
+    static RespValue aggregate(char type, List<RespValue> items) {
         return switch (type) {
             case '*' -> new RespValue.Array(items);
             case '%' -> new RespValue.MapValue(items);

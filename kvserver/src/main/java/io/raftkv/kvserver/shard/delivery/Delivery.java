@@ -41,7 +41,7 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
 
     private boolean isTurnedAway;
     private int turns;
-    /** Null until the shard has replied. */
+    /** The reply of the shard, on its way to the loop of the connection; otherwise null. */
     private @Nullable RespValue value;
 
     private boolean holdsClient;
@@ -242,7 +242,6 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
 
     private void startAgain() {
         isTurnedAway = false;
-        value = null;
         leaveShard();
         if (++turns > MAX_TURNS) {
             replyWith(NO_OWNER);
@@ -252,6 +251,7 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
     }
 
     private void deliver(RespValue result) {
+        value = null; // Raft keeps this request until all entries of its batch are applied.
         if (isTurnedAway) {
             startAgain();
             return;

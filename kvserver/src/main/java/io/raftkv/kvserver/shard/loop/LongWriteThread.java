@@ -4,6 +4,8 @@ import io.raftkv.kvserver.apply.LongWork;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.resources.ReplicaRoom;
 import io.raftkv.raft.ApplyElsewhere;
+import io.raftkv.resp.PackedItems;
+import io.raftkv.resp.RespValue;
 import java.util.Locale;
 import java.util.OptionalLong;
 import java.util.concurrent.Semaphore;
@@ -32,25 +34,40 @@ public final class LongWriteThread implements LongWork {
     /** A restart must not repeat a write that needs more memory. Other shards may have filled the heap by then. */
     private static final long REPEATABLE_BYTES = Runtime.getRuntime().maxMemory() / 10;
 
+    /** A result itself, and its copy on the way into a page. */
+    private static final int COPIES_ON_DISK = 2;
+
     /** Half of the time between heartbeats. */
     private static final long MAX_BUSY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final ShardLoop loop;
     private final Supplier<@Nullable Engine> engine;
     private final Supplier<ReplicaRoom> room;
+    private final Runnable countSessions;
     private Runnable takeSnapshot = () -> {};
+    /** Whether this shard has the permit of {@link #MEMORY}. */
+    private boolean hasTurn;
+    /** Whether the present command has reserved memory. */
     private boolean hasMemory;
+    /** The results of long writes in the present batch of entries. */
+    private long batchResultBytes;
+
     private long stepsSinceSnapshot;
     private OptionalLong endedNanos = OptionalLong.empty();
     private volatile @Nullable Running running;
 
     private record Running(String name, long sinceNanos) {}
 
-    /** @param engine returns the engine if it is in the heap, or else null */
-    public LongWriteThread(ShardLoop loop, Supplier<@Nullable Engine> engine, Supplier<ReplicaRoom> room) {
+    /**
+     * @param engine returns the engine if it is in the heap, or else null
+     * @param countSessions counts the results that sessions have kept
+     */
+    public LongWriteThread(
+            ShardLoop loop, Supplier<@Nullable Engine> engine, Supplier<ReplicaRoom> room, Runnable countSessions) {
         this.loop = loop;
         this.engine = engine;
         this.room = room;
+        this.countSessions = countSessions;
     }
 
     /** Sets what happens when a restart should not repeat the long writes, because of their time or their memory. */
@@ -67,7 +84,7 @@ public final class LongWriteThread implements LongWork {
     @Override
     public void leaveHome() {
         if (!loop.isAway()) {
-            throw new ApplyElsewhere(loop.away());
+            throw new ApplyElsewhere(batch -> loop.away().execute(() -> applyBatch(batch)));
         }
     }
 
@@ -85,10 +102,11 @@ public final class LongWriteThread implements LongWork {
 
     @Override
     public void reserveMemory(long bytes) {
-        if (!hasMemory) {
+        if (!hasTurn) {
             MEMORY.acquireUninterruptibly();
-            hasMemory = true;
+            hasTurn = true;
         }
+        hasMemory = true;
         room.get().countLongWrite(bytes);
     }
 
@@ -101,17 +119,49 @@ public final class LongWriteThread implements LongWork {
     public void end(long steps, long peakBytes) {
         running = null;
         endedNanos = OptionalLong.of(loop.nowNanos());
-        if (hasMemory) {
-            hasMemory = false;
-            room.get().endLongWrite();
-            MEMORY.release();
-        }
         stepsSinceSnapshot += steps;
         Engine inHeap = engine.get();
         long dataBytes = inHeap == null ? 0 : inHeap.bytes(); // On disk, a snapshot is only a checkpoint.
         if (peakBytes > REPEATABLE_BYTES || stepsSinceSnapshot > STEPS_PER_SNAPSHOT + dataBytes / BYTES_PER_STEP) {
             stepsSinceSnapshot = 0;
             loop.execute(takeSnapshot);
+        }
+    }
+
+    /** Returns the result of a command in the form that may outlive its long write. */
+    public RespValue keep(RespValue result) {
+        if (!hasMemory) {
+            return result;
+        }
+        hasMemory = false;
+        RespValue packed = PackedItems.pack(result);
+        long bytes = packed.heapBytes();
+        boolean isOnDisk = engine.get() == null;
+        batchResultBytes += bytes;
+        // The commit of a shard on disk copies all results of its batch. So such a shard keeps its turn until then.
+        room.get().countResults(isOnDisk ? batchResultBytes + COPIES_ON_DISK * bytes : bytes);
+        room.get().endLongWrite();
+        if (!isOnDisk) {
+            releaseTurn();
+        }
+        return packed;
+    }
+
+    private void applyBatch(Runnable batch) {
+        try {
+            batch.run();
+            countSessions.run();
+        } finally {
+            batchResultBytes = 0;
+            room.get().countResults(0);
+            releaseTurn();
+        }
+    }
+
+    private void releaseTurn() {
+        if (hasTurn) {
+            hasTurn = false;
+            MEMORY.release();
         }
     }
 

@@ -23,6 +23,7 @@ import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.StateDoesNotFit;
 import io.raftkv.raft.StateMachine;
 import io.raftkv.resp.RequestHeap;
+import io.raftkv.resp.RespValue;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -80,7 +81,7 @@ public final class ShardStateMachine implements StateMachine {
         this.loop = loop;
         this.memory = memory;
         this.room = newRoom();
-        this.longWrites = loop == null ? null : new LongWriteThread(loop, this::engine, () -> room);
+        this.longWrites = loop == null ? null : new LongWriteThread(loop, this::engine, () -> room, () -> countRest(0));
         this.log = new CommandLog(longWrites == null ? LongWork.IN_PLACE : longWrites, first);
         this.stored = null;
         this.engine = new PageEngine(room);
@@ -102,7 +103,7 @@ public final class ShardStateMachine implements StateMachine {
         this.loop = loop;
         this.memory = memory;
         this.room = newRoom();
-        this.longWrites = loop == null ? null : new LongWriteThread(loop, () -> null, () -> room);
+        this.longWrites = loop == null ? null : new LongWriteThread(loop, () -> null, () -> room, () -> countRest(0));
         this.log = new CommandLog(longWrites == null ? LongWork.IN_PLACE : longWrites, first);
         this.stored = loop == null
                 ? new StoredState(Runnable::run, System::nanoTime, log, opener)
@@ -280,7 +281,11 @@ public final class ShardStateMachine implements StateMachine {
             if (isLarge) {
                 room.countCommand((long) COPIES_OF_COMMAND * command.length());
             }
-            return OldWrite.isOne(command) ? OldWrite.apply(command, engine) : log.apply(entry, command, engine);
+            if (OldWrite.isOne(command)) {
+                return OldWrite.apply(command, engine);
+            }
+            RespValue result = log.apply(entry, command, engine);
+            return longWrites == null ? result : longWrites.keep(result);
         } catch (NoRoomException e) {
             throw doesNotFit(e);
         } finally {

@@ -45,13 +45,21 @@ final class SessionRecords {
         records.put(TABLE, Bytes.wrap(bytes.toByteArray()));
         for (long id : table.takeChanges()) {
             SessionRecord session = table.get(id);
-            bytes.reset();
-            if (session != null) {
-                out.writeLong(session.order);
-                SessionSnapshot.write(session, out);
-            }
-            records.put(key(id), Bytes.wrap(bytes.toByteArray()));
+            records.put(key(id), session == null ? Bytes.EMPTY : encode(session));
         }
+    }
+
+    /** Allocates one array, because results can be large. */
+    private static Bytes encode(SessionRecord session) throws IOException {
+        var bytes = new ByteArrayOutputStream(Math.toIntExact(session.resultBytes() + SessionRecord.HEAP_BYTES)) {
+            Bytes withoutCopy() {
+                return Bytes.wrap(buf, 0, count);
+            }
+        };
+        DataOutputStream out = new DataOutputStream(bytes);
+        out.writeLong(session.order);
+        SessionSnapshot.write(session, out);
+        return bytes.withoutCopy();
     }
 
     /** Removes the records of the sessions from {@code records} and returns the sessions; null if there are no records. */

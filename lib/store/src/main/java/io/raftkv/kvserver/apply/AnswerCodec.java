@@ -3,6 +3,7 @@ package io.raftkv.kvserver.apply;
 import io.raftkv.kvserver.firstformat.OldReply;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.ResultCodec;
+import io.raftkv.resp.PackedItems;
 import io.raftkv.resp.RespValue;
 
 /**
@@ -30,7 +31,7 @@ public final class AnswerCodec implements ResultCodec {
         } else if (ONE_OK.equals(answer)) {
             return ONE_OK_BYTES;
         }
-        return answer == RespValue.ok() ? OK : Bytes.wrap(((RespValue) answer).toBytes());
+        return answer == RespValue.ok() ? OK : Bytes.wrap(PackedItems.encode((RespValue) answer));
     }
 
     @Override
@@ -46,6 +47,6 @@ public final class AnswerCodec implements ResultCodec {
         if (OldReply.isOne(encoded)) {
             return new OldReply(encoded).toReply();
         }
-        return encoded.equals(OK) ? RespValue.ok() : RespValue.ofBytes(encoded.toArray());
+        return encoded.equals(OK) ? RespValue.ok() : PackedItems.decode(encoded.toArray());
     }
 }

@@ -1,4 +1,4 @@
-package io.raftkv.kvserver.across;
+package io.raftkv.kvserver.plain;
 
 import io.netty.channel.EventLoop;
 import io.raftkv.resp.Reply;

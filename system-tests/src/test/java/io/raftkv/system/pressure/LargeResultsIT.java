@@ -1,0 +1,84 @@
+package io.raftkv.system.pressure;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftkv.resp.RespValue;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Many clients read long lists in transactions and scripts, through all servers and both ports. These results pass the log. */
+@Tag("full")
+@Tag("alone")
+@Tag("soak")
+class LargeResultsIT {
+    private static final String SCRIPT = "return redis.call('lrange', KEYS[1], 0, -1)";
+    private static final List<Integer> DATABASES = List.of(Place.CLUSTER, 0, 1);
+    private static final int PUSHES = 50;
+
+    private final AtomicInteger replies = new AtomicInteger();
+
+    @ParameterizedTest
+    @CsvSource({"memory, 1000000, 7", "rocksdb, 1000000, 7", "memory, 1000, 13000", "rocksdb, 1000, 13000"})
+    void eachClientGetsItsResultOrARefusal(String engine, int elements, int length, @TempDir Path folder)
+            throws Exception {
+        try (Cluster cluster =
+                        new Cluster(new Setup(256, 256, engine, "noeviction", 4, "spread", 2, "", false), folder);
+                Load load = new Load(cluster, new SplittableRandom(1))) {
+            cluster.start();
+            byte[] element = Writers.value(length);
+            for (int database : DATABASES) {
+                Place place = new Place(load.focus(), database, "");
+                for (int i = 0; i < PUSHES; i++) {
+                    cluster.run(place, "RPUSH", place.key(""), Collections.nCopies(elements / PUSHES, element));
+                }
+            }
+            cluster.awaitShards();
+            long before = dataBytes(load.focus());
+            RespValue list = RespValue.array(Collections.nCopies(elements, RespValue.bulk(element)));
+            for (int server : cluster.group()) {
+                for (int database : DATABASES) {
+                    Place place = new Place(server, database, "");
+                    load.operate(random -> read(place, list, false));
+                    load.operate(random -> read(place, list, server == load.focus()));
+                }
+            }
+
+            load.start();
+            load.stop();
+
+            cluster.assertNeverOutOfMemory();
+            assertThat(replies).hasPositiveValue();
+            cluster.awaitShards();
+            await("the sessions have dropped the results").until(() -> dataBytes(load.focus()) < before + (4 << 20));
+        }
+    }
+
+    private void read(Place place, RespValue list, boolean isScript) throws IOException {
+        try (Connection connection = place.connect()) {
+            if (!isScript) {
+                connection.require("MULTI");
+                connection.require("LRANGE", place.key(""), 0, -1);
+            }
+            RespValue reply = isScript ? connection.call("EVAL", SCRIPT, 1, place.key("")) : connection.call("EXEC");
+            if (!reply.isError()) { // The connection accepts only refusals as errors.
+                assertThat(list.equals(isScript ? reply : reply.asList().get(0)))
+                        .as("the list is whole")
+                        .isTrue();
+                replies.incrementAndGet();
+            }
+        }
+    }
+
+    private static long dataBytes(int server) throws IOException {
+        return Long.parseLong(Cluster.info(server, "memory").get("mem_account_data"));
+    }
+}
