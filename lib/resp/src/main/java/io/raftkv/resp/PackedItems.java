@@ -2,11 +2,12 @@ package io.raftkv.resp;
 
 import java.util.AbstractList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.RandomAccess;
+import java.util.TreeMap;
+import java.util.function.LongSupplier;
 
 /**
  * The items of a large aggregate, which stay in the encoding of {@link RespValue#toBytes}. Short items take three times as much heap as objects.
@@ -15,10 +16,9 @@ import java.util.RandomAccess;
  * <p>Threads: any; immutable.
  */
 public final class PackedItems extends AbstractList<RespValue> implements RandomAccess {
-    /** An aggregate with fewer bytes, or with fewer values on all its levels, consists of objects. Each look at a packed item copies it. */
     private static final int LEAST_BYTES = 1 << 20;
-
-    private static final int LEAST_VALUES = 64;
+    /** Each look at a packed item copies it. Longer values gain nothing by that, because the encoder shares their arrays. */
+    private static final int MOST_MEAN_BYTES = 16 << 10;
 
     private final byte[] bytes;
     /** The offset of the aggregate's header. */
@@ -26,7 +26,7 @@ public final class PackedItems extends AbstractList<RespValue> implements Random
     /** The offset of each item, and the end of the last one. */
     private final int[] starts;
     /** The items that are packed themselves, by index. */
-    private final Map<Integer, RespValue> nested = new HashMap<>();
+    private final Map<Integer, RespValue> nested = new TreeMap<>();
 
     private final int values;
 
@@ -39,7 +39,7 @@ public final class PackedItems extends AbstractList<RespValue> implements Random
         for (int index = 0; index < size(); index++) {
             starts[index] = in.at;
             int ofItem = in.skip();
-            if (ofItem >= LEAST_VALUES && in.at - starts[index] >= LEAST_BYTES) {
+            if (isWorthPacking(in.at - starts[index], () -> ofItem)) {
                 nested.put(index, packedAt(bytes, starts[index]));
             }
             count += ofItem;
@@ -48,18 +48,22 @@ public final class PackedItems extends AbstractList<RespValue> implements Random
         this.values = count;
     }
 
-    /** Returns an equal value, which is packed if it is large. */
+    /** Returns an equal value, which is packed if it has many short items. */
     public static RespValue pack(RespValue value) {
-        return value.heapBytes() < LEAST_BYTES || countValues(value) < LEAST_VALUES
-                ? value
-                : packedAt(RespEncoder.toBytesInTwoPasses(value), 0);
+        return isWorthPacking(value.heapBytes(), () -> countValues(value))
+                ? packedAt(RespEncoder.toBytesInTwoPasses(value), 0)
+                : value;
     }
 
     /** Like {@link RespValue#ofBytes}, for bytes that a server has encoded. The result may keep the array. */
     public static RespValue decode(byte[] bytes) {
-        return bytes.length < LEAST_BYTES || new Cursor(bytes, 0).skip() < LEAST_VALUES
-                ? RespValue.ofBytes(bytes)
-                : packedAt(bytes, 0);
+        return isWorthPacking(bytes.length, () -> new Cursor(bytes, 0).skip())
+                ? packedAt(bytes, 0)
+                : RespValue.ofBytes(bytes);
+    }
+
+    private static boolean isWorthPacking(long bytes, LongSupplier values) {
+        return bytes >= LEAST_BYTES && bytes / values.getAsLong() < MOST_MEAN_BYTES;
     }
 
     /** Like {@link RespValue#toBytes}. The caller must not change the result. */

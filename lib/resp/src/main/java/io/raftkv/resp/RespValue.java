@@ -126,7 +126,7 @@ public sealed interface RespValue {
     /** A set, in the sender's order. */
     record SetValue(List<RespValue> items) implements RespValue {
         public SetValue {
-            items = List.copyOf(items);
+            items = PackedItems.copyOf(items);
         }
     }
 

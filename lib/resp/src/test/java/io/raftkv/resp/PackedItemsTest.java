@@ -36,6 +36,18 @@ class PackedItemsTest {
     }
 
     @Test
+    void eachKindOfAggregateStaysPacked() {
+        assertThat(List.of(
+                        RespValue.array(WORDS),
+                        new RespValue.SetValue(WORDS),
+                        new RespValue.MapValue(WORDS),
+                        new RespValue.Pairs(WORDS),
+                        new RespValue.PairedMap(WORDS)))
+                .map(PackedItems::pack)
+                .allMatch(packed -> PackedItems.itemsOf(packed) instanceof PackedItems);
+    }
+
+    @Test
     void onlyTheWholeValueSharesItsArray() {
         RespValue inner = RespValue.array(WORDS);
         byte[] bytes = RespValue.array(inner).toBytes();
@@ -49,7 +61,7 @@ class PackedItemsTest {
     }
 
     @Test
-    void fewItemsStayObjects() {
+    void longItemsStayObjects() {
         RespValue value = RespValue.array(RespValue.bulk(new byte[1 << 20]));
 
         assertThat(PackedItems.pack(value)).isSameAs(value);

@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.OptionalLong;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -37,19 +38,22 @@ public final class LongWriteThread implements LongWork {
     /** A result itself, and its copy on the way into a page. */
     private static final int COPIES_ON_DISK = 2;
 
+    /** A shard whose commit copies more results keeps its turn until then. */
+    private static final int SMALL_COMMIT_BYTES = 1 << 20;
+
     /** Half of the time between heartbeats. */
     private static final long MAX_BUSY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final ShardLoop loop;
     private final Supplier<@Nullable Engine> engine;
     private final Supplier<ReplicaRoom> room;
-    private final Runnable countSessions;
+    private final LongSupplier countSessions;
     private Runnable takeSnapshot = () -> {};
     /** Whether this shard has the permit of {@link #MEMORY}. */
     private boolean hasTurn;
     /** Whether the present command has reserved memory. */
     private boolean hasMemory;
-    /** The results of long writes in the present batch of entries. */
+    /** The results of long writes that the next commit of a shard on disk may copy. */
     private long batchResultBytes;
 
     private long stepsSinceSnapshot;
@@ -60,10 +64,10 @@ public final class LongWriteThread implements LongWork {
 
     /**
      * @param engine returns the engine if it is in the heap, or else null
-     * @param countSessions counts the results that sessions have kept
+     * @param countSessions counts the results that sessions have kept, and returns their bytes or more
      */
     public LongWriteThread(
-            ShardLoop loop, Supplier<@Nullable Engine> engine, Supplier<ReplicaRoom> room, Runnable countSessions) {
+            ShardLoop loop, Supplier<@Nullable Engine> engine, Supplier<ReplicaRoom> room, LongSupplier countSessions) {
         this.loop = loop;
         this.engine = engine;
         this.room = room;
@@ -106,7 +110,10 @@ public final class LongWriteThread implements LongWork {
             MEMORY.acquireUninterruptibly();
             hasTurn = true;
         }
-        hasMemory = true;
+        if (!hasMemory) {
+            hasMemory = true;
+            handOverResults();
+        }
         room.get().countLongWrite(bytes);
     }
 
@@ -137,11 +144,10 @@ public final class LongWriteThread implements LongWork {
         RespValue packed = PackedItems.pack(result);
         long bytes = packed.heapBytes();
         boolean isOnDisk = engine.get() == null;
-        batchResultBytes += bytes;
-        // The commit of a shard on disk copies all results of its batch. So such a shard keeps its turn until then.
+        batchResultBytes += isOnDisk ? bytes : 0;
         room.get().countResults(isOnDisk ? batchResultBytes + COPIES_ON_DISK * bytes : bytes);
         room.get().endLongWrite();
-        if (!isOnDisk) {
+        if (batchResultBytes < SMALL_COMMIT_BYTES) {
             releaseTurn();
         }
         return packed;
@@ -150,12 +156,18 @@ public final class LongWriteThread implements LongWork {
     private void applyBatch(Runnable batch) {
         try {
             batch.run();
-            countSessions.run();
+            handOverResults();
         } finally {
             batchResultBytes = 0;
             room.get().countResults(0);
             releaseTurn();
         }
+    }
+
+    /** Earlier results belong to their sessions and clients. A commit copies no more than the sessions keep. */
+    private void handOverResults() {
+        batchResultBytes = Math.min(batchResultBytes, countSessions.getAsLong());
+        room.get().countResults(batchResultBytes);
     }
 
     private void releaseTurn() {

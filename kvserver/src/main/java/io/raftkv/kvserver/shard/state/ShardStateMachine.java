@@ -130,7 +130,8 @@ public final class ShardStateMachine implements StateMachine {
         onChange = listener;
     }
 
-    private void countRest(int grainBytes) {
+    /** Returns the bytes outside the engine. */
+    private long countRest(int grainBytes) {
         long bytes = besideEngine.getAsLong()
                 + log.scripts().heapBytes()
                 + log.transactions().heapBytes()
@@ -139,6 +140,7 @@ public final class ShardStateMachine implements StateMachine {
             countedRest = bytes;
             room.countRest(bytes);
         }
+        return bytes;
     }
 
     /** Moves the records of the feed from the account of the data to their own. */

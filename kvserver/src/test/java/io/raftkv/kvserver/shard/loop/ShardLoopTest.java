@@ -126,7 +126,7 @@ class ShardLoopTest {
         StoppedClockLoop clock = new StoppedClockLoop(home);
         ShardLoop busy = new ShardLoop(clock, threads);
         CommandLog log = new CommandLog(new LongWriteThread(
-                busy, () -> null, () -> new ReplicaRoom(new ServerMemory(1 << 30, 1L << 31), () -> false), () -> {}));
+                busy, () -> null, () -> new ReplicaRoom(new ServerMemory(1 << 30, 1L << 31), () -> false), () -> 0));
         PageEngine engine = new PageEngine();
         Bytes write = CommandEncoder.time();
         Bytes command = write.slice(SessionCommand.payloadAt(write), write.length());
