@@ -50,9 +50,10 @@ public final class PackedItems extends AbstractList<RespValue> implements Random
 
     /** Returns an equal value, which is packed if it has many short items. */
     public static RespValue pack(RespValue value) {
-        return isWorthPacking(value.heapBytes(), () -> countValues(value))
-                ? packedAt(RespEncoder.toBytesInTwoPasses(value), 0)
-                : value;
+        byte[] bytes = isWorthPacking(value.heapBytes(), () -> countValues(value))
+                ? RespEncoder.toBytesInTwoPasses(value)
+                : null;
+        return bytes == null ? value : packedAt(bytes, 0);
     }
 
     /** Like {@link RespValue#ofBytes}, for bytes that a server has encoded. The result may keep the array. */

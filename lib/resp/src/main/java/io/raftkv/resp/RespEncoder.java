@@ -30,6 +30,7 @@ final class RespEncoder {
     // gathered first.
     private static final int GATHERED_BYTES_PER_ITEM = 32;
     private static final int MOST_GATHERED_ITEMS = 64;
+    private static final int MAX_ARRAY_BYTES = Integer.MAX_VALUE - 8;
     private static final byte[] NO_BYTES = {};
 
     /** Begins {@link RespValue.Pairs} in the result of {@link #toBytes}. */
@@ -86,14 +87,17 @@ final class RespEncoder {
         return whole;
     }
 
-    /** Like {@link #toBytes}, with half of the memory and twice the time. */
-    static byte[] toBytesInTwoPasses(RespValue value) {
-        int[] length = {0};
+    /** Like {@link #toBytes}, with half of the memory and twice the time. Returns null if the bytes fit no array. */
+    static byte @Nullable [] toBytesInTwoPasses(RespValue value) {
+        long[] length = {0};
         encodeExactly(value, part -> {
-            length[0] = Math.addExact(length[0], part.readableBytes());
+            length[0] += part.readableBytes();
             part.release();
         });
-        ByteBuffer whole = ByteBuffer.allocate(length[0]);
+        if (length[0] > MAX_ARRAY_BYTES) {
+            return null;
+        }
+        ByteBuffer whole = ByteBuffer.allocate((int) length[0]);
         encodeExactly(value, part -> {
             whole.put(part.nioBuffer());
             part.release();

@@ -2,6 +2,7 @@ package io.raftkv.resp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
@@ -58,6 +59,15 @@ class PackedItemsTest {
         assertThat(PackedItems.encode(packed)).isSameAs(bytes);
         assertThat(PackedItems.encode(packed.asList().get(0))).isEqualTo(inner.toBytes());
         assertThat(PackedItems.encode(new RespValue.SetValue(packed.asList()))).startsWith('~');
+    }
+
+    @Test
+    void aValueThatFitsNoArrayStaysObjects() {
+        RespValue value = RespValue.array(
+                RespValue.array(Collections.nCopies(2_100, RespValue.bulk(new byte[1 << 20]))),
+                RespValue.array(Collections.nCopies(200_000, RespValue.ok())));
+
+        assertThat(PackedItems.pack(value)).isSameAs(value);
     }
 
     @Test
