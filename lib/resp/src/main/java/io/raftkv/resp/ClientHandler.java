@@ -4,6 +4,8 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.WriteBufferWaterMark;
+import io.raftkv.ledger.Account;
+import io.raftkv.ledger.Claim;
 import io.raftkv.net.SocketIo;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -12,6 +14,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -62,6 +65,8 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
     private volatile @Nullable String reason;
 
     private boolean established;
+    /** Null until a command has named an account. */
+    private @Nullable ReplyRoom room;
 
     ClientHandler(String server, RespClient.Options options) {
         this.server = server;
@@ -72,8 +77,10 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
     /** A command, and the future of its reply. */
     private static final class PendingCommand extends CompletableFuture<RespValue> {
         private final byte[][] args;
+        private final @Nullable Account account;
 
-        PendingCommand(byte[][] args) {
+        PendingCommand(byte[][] args, @Nullable Account account) {
+            this.account = account;
             this.args = args;
         }
     }
@@ -101,7 +108,7 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
 
     // ---- sending
 
-    CompletableFuture<RespValue> send(byte[][] args) {
+    CompletableFuture<RespValue> send(byte[][] args, @Nullable Account account) {
         if (args.length == 0) {
             throw new IllegalArgumentException("a command needs a name");
         }
@@ -109,7 +116,7 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
             inFlight.decrementAndGet();
             return CompletableFuture.failedFuture(new RespClient.TooManyInFlight(options.maxInFlight()));
         }
-        PendingCommand command = new PendingCommand(args);
+        PendingCommand command = new PendingCommand(args, account);
         outbox.add(command);
         if (drainScheduled.compareAndSet(false, true)) {
             try {
@@ -142,6 +149,10 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
                 // The caller completed the future before the command was written, for example by a time-out.
                 inFlight.decrementAndGet();
             } else {
+                if (room == null && command.account != null) {
+                    room = new ReplyRoom(command.account);
+                    decoder.reserveIn(room, () -> !awaiting.isEmpty() && awaiting.getFirst().account != null);
+                }
                 awaiting.add(command);
                 requests.request(command.args);
             }
@@ -175,6 +186,7 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
     public void channelInactive(ChannelHandlerContext ctx) {
         open = false;
         input.release();
+        releaseRoom();
         if (encoder != null) {
             encoder.release();
         }
@@ -225,10 +237,17 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         ByteBuf in = input.add((ByteBuf) message, ctx.alloc());
+        if (!decoder.waitsForRoom()) {
+            decode(ctx, in);
+        }
+    }
+
+    private void decode(ChannelHandlerContext ctx, ByteBuf in) {
         boolean understood = false;
         try {
             for (RespValue value; (value = decoder.next(in)) != null; ) {
                 deliver(ctx, value);
+                releaseRoom();
             }
             understood = true;
         } catch (ProtocolError e) {
@@ -239,6 +258,28 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
             } else {
                 input.release();
             }
+        }
+        if (decoder.waitsForRoom()) {
+            ctx.channel().config().setAutoRead(false);
+            ctx.executor().schedule(() -> decodeAgain(ctx), Claim.POLL_NANOS, TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private void decodeAgain(ChannelHandlerContext ctx) {
+        ByteBuf in = input.buffer();
+        try {
+            if (in != null) {
+                decode(ctx, in);
+                ctx.channel().config().setAutoRead(!decoder.waitsForRoom());
+            }
+        } catch (RuntimeException e) {
+            exceptionCaught(ctx, e);
+        }
+    }
+
+    private void releaseRoom() {
+        if (room != null) {
+            room.release();
         }
     }
 

@@ -88,6 +88,11 @@ final class OutputBudget {
         return held.get() >= maxBytes;
     }
 
+    /** Returns whether unread output takes half of the direct memory. Only the results of writes get so far, because they reserve nothing. */
+    boolean isOverdrawn() {
+        return unsent.get() > Math.max(maxBytes, account.ledger().heapBytes() / 2);
+    }
+
     /**
      * Reserves {@code bytes} if there is room.
      *

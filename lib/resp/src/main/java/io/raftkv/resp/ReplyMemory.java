@@ -469,6 +469,11 @@ final class ReplyMemory {
         return server.isFull() && unreadBytes > RELIEVED_BYTES;
     }
 
+    /** Returns whether the client must be disconnected, because it has much unread output in an {@linkplain OutputBudget#isOverdrawn overdrawn} budget. */
+    boolean isOverdrawn() {
+        return counted > RELIEVED_BYTES && server.isOverdrawn();
+    }
+
     /** Counts the output that the socket has not accepted yet, and again when it has. Called after each flush. */
     void flushed() {
         countUnsent();

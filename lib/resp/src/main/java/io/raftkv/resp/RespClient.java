@@ -6,6 +6,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
+import io.raftkv.ledger.Account;
 import io.raftkv.net.HostLookup;
 import io.raftkv.net.SocketIo;
 import io.raftkv.net.tls.ClientTls;
@@ -255,7 +256,7 @@ public final class RespClient implements AutoCloseable {
      *     which states whether the command may have been executed, or with {@link TooManyInFlight}
      */
     public CompletableFuture<RespValue> send(byte[]... args) {
-        return handler.send(args);
+        return handler.send(args, null);
     }
 
     /** Encodes the arguments in UTF-8 and sends the command, see {@link #send(byte[][])}. */
@@ -264,7 +265,17 @@ public final class RespClient implements AutoCloseable {
         for (int i = 0; i < args.length; i++) {
             bytes[i] = args[i].getBytes(StandardCharsets.UTF_8);
         }
-        return handler.send(bytes);
+        return handler.send(bytes, null);
+    }
+
+    /**
+     * Like {@link #send(byte[][])}, for a server that cannot know the size of the reply. The connection reads a large bulk string of this
+     * reply, or of any later message, only when the heap has room. If there is none in time, the error {@code REPLYDROPPED} takes its place.
+     *
+     * @param account the same in all calls; counts the reply until its future has completed
+     */
+    public CompletableFuture<RespValue> sendWithin(Account account, byte[]... args) {
+        return handler.send(args, account);
     }
 
     /** Returns whether the connection is open, as far as this side knows. */

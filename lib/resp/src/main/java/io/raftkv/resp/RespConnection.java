@@ -166,7 +166,7 @@ public interface RespConnection {
     /** Returns the number of commands without a written reply. */
     int pendingReplies();
 
-    /** Returns whether the client reads its replies, and the server has memory for further ones. Threads: the connection's loop. */
+    /** Returns whether the client reads its replies, and the server has memory for further ones. Threads: any. */
     default boolean hasRoomForReplies() {
         return true;
     }

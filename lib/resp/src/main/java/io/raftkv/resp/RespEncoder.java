@@ -297,7 +297,7 @@ final class RespEncoder {
             // Sessions store the exact form, whose bytes must be equal in all releases.
             lineOrBulk(',', isExact ? NumberText.of(v.value()) : NumberText.shortest(v.value()));
         } else if (value instanceof RespValue.DecimalText v) {
-            lineOrBulk(',', v.text());
+            lineOrBulk(',', isExact ? v.text() : v.asText());
         } else if (value instanceof RespValue.BigNumber v) {
             lineOrBulk('(', v.value().toString());
         } else if (value instanceof RespValue.Verbatim v) {

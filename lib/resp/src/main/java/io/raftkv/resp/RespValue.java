@@ -110,7 +110,20 @@ public sealed interface RespValue {
      * A number whose text has more digits than that of a {@link DoubleValue}, such as a coordinate. RESP3 peers receive a double, and RESP2
      * peers a bulk string. It is decoded to one of these.
      */
-    record DecimalText(String text) implements RespValue {}
+    record DecimalText(String text) implements RespValue {
+        /** No {@link DoubleValue} ends so. */
+        private static final String MARK = "e0";
+
+        /** Returns a number that {@link #ofBytes} never takes for a {@link DoubleValue}, which may be sent with other digits. */
+        public static DecimalText marked(String digits) {
+            return new DecimalText(digits + MARK);
+        }
+
+        @Override
+        public String asText() {
+            return text.endsWith(MARK) ? text.substring(0, text.length() - MARK.length()) : text;
+        }
+    }
 
     record Bool(boolean value) implements RespValue {}
 
@@ -214,8 +227,6 @@ public sealed interface RespValue {
             return v.text();
         } else if (this instanceof DoubleValue v) {
             return NumberText.shortest(v.value());
-        } else if (this instanceof DecimalText v) {
-            return v.text();
         } else if (this instanceof BigNumber v) {
             return v.value().toString();
         }

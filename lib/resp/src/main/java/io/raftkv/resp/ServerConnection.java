@@ -9,6 +9,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.socket.DuplexChannel;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCounted;
 import io.netty.util.concurrent.AbstractEventExecutor;
 import io.raftkv.net.UnixSocket;
@@ -42,6 +43,8 @@ final class ServerConnection implements RespConnection {
 
     /** Unsent bytes above which messages wait for the socket. */
     private static final int COLLECT_BYTES = 16 * 1024;
+
+    private static final int TLS_PIECE_BYTES = 32 * 1024;
 
     /** See {@link #isOutputFull}. */
     private static final int INPUT_PER_OUTPUT = 4;
@@ -326,8 +329,18 @@ final class ServerConnection implements RespConnection {
     private void write(ByteBuf bytes) {
         unflushed = true;
         flushes.traffic().sent(bytes.readableBytes());
-        // A void promise saves an object. Failures reach exceptionCaught.
-        channel.write(bytes, channel.voidPromise());
+        if (bytes.isDirect() || channel.pipeline().get(SslHandler.class) == null) {
+            // A void promise saves an object. Failures reach exceptionCaught.
+            channel.write(bytes, channel.voidPromise());
+            return;
+        }
+        // A socket copies a value out of the heap at once. TLS would keep it there until the client reads, and encrypt
+        // it in one step.
+        while (bytes.isReadable()) {
+            int length = Math.min(bytes.readableBytes(), TLS_PIECE_BYTES);
+            channel.write(channel.alloc().ioBuffer(length).writeBytes(bytes, length), channel.voidPromise());
+        }
+        bytes.release();
     }
 
     /** Postpones the flush: the caller must call {@link #flush} within this loop iteration. */
@@ -350,7 +363,11 @@ final class ServerConnection implements RespConnection {
             unflushed = false;
             channel.flush();
             memory.flushed();
-            if (memory.isDraining()) {
+            if (memory.isOverdrawn()) {
+                LOG.warn(
+                        "{}: closed, because unread replies use up the memory; it has {} bytes", this, memory.unsent());
+                close();
+            } else if (memory.isDraining()) {
                 onProgress.run();
             }
         }

@@ -2,12 +2,14 @@ package io.raftkv.resp;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.raftkv.ledger.Claim;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +38,14 @@ final class ValueDecoder {
     /** Whether the bytes are those of {@link RespEncoder#toBytes}. */
     private final boolean isExact;
 
+    private @Nullable ReplyRoom room;
+    private BooleanSupplier replyNeedsRoom = () -> false;
+    private boolean waitsForRoom;
+    /** Stands for the bulk string of which {@link #skippedBytes} are still to come. */
+    private @Nullable RespValue refusal;
+
+    private long skippedBytes;
+
     ValueDecoder(RespLimits limits) {
         this(limits, false);
     }
@@ -61,6 +71,17 @@ final class ValueDecoder {
         }
     }
 
+    /** Reserves the large bulk strings of all messages, and of the replies that need it. The caller releases the room after each value. */
+    void reserveIn(ReplyRoom newRoom, BooleanSupplier ofNextReply) {
+        room = newRoom;
+        replyNeedsRoom = ofNextReply;
+    }
+
+    /** Returns whether {@link #next} has left its input unread, and must be called again later. */
+    boolean waitsForRoom() {
+        return waitsForRoom;
+    }
+
     /** An array, map, set, push message or attribute that is not complete yet. */
     private record Aggregate(char type, int size, List<RespValue> items) {
         boolean isComplete() {
@@ -78,7 +99,7 @@ final class ValueDecoder {
     RespValue next(ByteBuf in) {
         while (in.isReadable()) {
             int before = in.readerIndex();
-            RespValue value = bulkType != 0 ? readBulk(in) : readHeader(in);
+            RespValue value = bulkType != 0 ? readBulk(in) : skippedBytes > 0 ? skipBulk(in) : readHeader(in);
             if (value != null) {
                 value = close(value);
             } else if (in.readerIndex() == before) {
@@ -124,7 +145,12 @@ final class ValueDecoder {
                     in.readerIndex(start);
                     return null;
                 }
-                return type == '$' || type == '=' || type == '!' ? beginBulk(type, size) : beginAggregate(type, size);
+                RespValue value =
+                        type == '$' || type == '=' || type == '!' ? beginBulk(type, size) : beginAggregate(type, size);
+                if (waitsForRoom) {
+                    in.readerIndex(start);
+                }
+                return value;
             }
             case '+', '-', ':', '_', ',', '#', '(' -> {
                 int length = HeaderReader.lineLength(in, limits.maxInlineBytes());
@@ -154,9 +180,32 @@ final class ValueDecoder {
         if (size < 0 || size > limits.maxBulkBytes()) {
             throw new ProtocolError("invalid bulk length " + size);
         }
-        bulk.begin((int) size);
-        bulkType = type;
+        if (size < ReplyRoom.LEAST_BYTES || reserve(size)) {
+            bulk.begin((int) size);
+            bulkType = type;
+        }
         return null;
+    }
+
+    private boolean reserve(long size) {
+        boolean isMessage = !open.isEmpty() && open.getLast().type == '>';
+        if (room == null || !(isMessage || replyNeedsRoom.getAsBoolean())) {
+            return true;
+        }
+        Claim.Outcome outcome = room.take(size);
+        waitsForRoom = outcome == Claim.Outcome.WAITING;
+        if (outcome == Claim.Outcome.REFUSED) {
+            refusal = room.refusal(size);
+            skippedBytes = size + "\r\n".length();
+        }
+        return outcome == Claim.Outcome.GRANTED;
+    }
+
+    private @Nullable RespValue skipBulk(ByteBuf in) {
+        int count = (int) Math.min(skippedBytes, in.readableBytes());
+        in.skipBytes(count);
+        skippedBytes -= count;
+        return skippedBytes == 0 ? refusal : null;
     }
 
     private @Nullable RespValue readBulk(ByteBuf in) {

@@ -103,6 +103,21 @@ class StuckClientsTest {
     }
 
     @Test
+    void unreadResultsOfWritesTakeAtMostHalfOfTheDirectMemory() {
+        byte[] result = new byte[(int) (ledger.heapBytes() / 5)];
+        for (int i = 0; i < 3; i++) {
+            new Client("later\r\n").clientReads = false;
+        }
+
+        for (Client client : clients) {
+            client.due.get(0).bulk(result);
+            client.channel.runPendingTasks();
+        }
+
+        assertThat(clients).map(client -> client.channel.isOpen()).containsExactly(true, true, false);
+    }
+
+    @Test
     void aRequestThatWaitsForHeapLeavesTheBudgetToThoseThatHoldTheHeap() {
         otherWork.add(ledger.freeBytes() - RequestHeap.of(LARGE_BYTES, 2) - (1 << 20));
         budget.add(budget.maxItemBytes());
