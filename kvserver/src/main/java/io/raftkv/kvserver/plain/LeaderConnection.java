@@ -5,6 +5,7 @@ import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.cluster.PeerConnector;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.pubsub.PlainCache;
+import io.raftkv.ledger.Account;
 import io.raftkv.protocol.ScriptError;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.RaftException;
@@ -46,6 +47,8 @@ final class LeaderConnection {
 
     private final HostPort server;
     private final Link link;
+    /** For the results whose size the sender cannot know. Reads have reserved their memory before. */
+    private final Account results;
     /** The senders of all open work, and how much each has. */
     private final Map<Sender, Integer> senders = new LinkedHashMap<>();
     /** Null if the connection belongs to all clients. */
@@ -68,8 +71,15 @@ final class LeaderConnection {
      * @param first has asked for the connection
      * @param cache of the client to whom the connection belongs; null if it belongs to all clients
      */
-    LeaderConnection(HostPort server, Sender first, EventLoop loop, PeerConnector peers, @Nullable PlainCache cache) {
+    LeaderConnection(
+            HostPort server,
+            Sender first,
+            EventLoop loop,
+            PeerConnector peers,
+            Account results,
+            @Nullable PlainCache cache) {
         this.server = server;
+        this.results = results;
         if (cache != null) {
             senders.put(first, 1); // The invalidations are open work too.
         }
@@ -164,7 +174,8 @@ final class LeaderConnection {
                 // All other work returns its results in an array. An older leader refuses, and sends no mark.
                 client.send(ScriptError.ASK);
             }
-            client.send(work.toArgs(sender.shard()))
+            byte[][] args = work.toArgs(sender.shard());
+            (work.isWrite() || work instanceof ShardWork.Wait ? client.sendWithin(results, args) : client.send(args))
                     .whenComplete((value, lost) -> replied(work, value, lost, completion));
         });
     }

@@ -5,6 +5,7 @@ import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.pubsub.PlainCache;
 import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.ledger.Account;
 import io.raftkv.protocol.ErrorCode;
 import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.Moved;
@@ -36,6 +37,9 @@ public final class LeaderLink implements LeaderConnection.Sender {
          * @param reply receives the result or the error, on the loop of its connection
          */
         void execute(int shard, ShardWork work, @Nullable PlainCache cache, Reply reply);
+
+        /** Returns the account for the results that other leaders send. */
+        Account results();
 
         /** Returns whether reads should first be tried by {@link #readAtReplica}. */
         boolean readsAtFollowers();
@@ -208,7 +212,7 @@ public final class LeaderLink implements LeaderConnection.Sender {
     private LeaderConnection commonTo(HostPort leader) {
         LeaderConnection open = common.get(leader);
         if (open == null || open.isClosed()) {
-            open = new LeaderConnection(leader, this, loop, table.peers(), null);
+            open = new LeaderConnection(leader, this, loop, table.peers(), local.results(), null);
             common.put(leader, open);
         }
         return open;
@@ -221,7 +225,7 @@ public final class LeaderLink implements LeaderConnection.Sender {
         } else if (open != null) {
             open.close();
         }
-        open = new LeaderConnection(leader, this, loop, table.peers(), cache);
+        open = new LeaderConnection(leader, this, loop, table.peers(), local.results(), cache);
         connection = open;
         return open;
     }

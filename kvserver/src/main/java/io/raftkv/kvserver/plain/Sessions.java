@@ -20,14 +20,18 @@ import java.util.function.Consumer;
 final class Sessions {
     /** Sessions that were idle for longer are left to expire. Half of the default time to live, as a command may first wait for its keys. */
     private static final long MAX_IDLE_NANOS = TimeUnit.MINUTES.toNanos(5);
-    /** All replicas keep a result until the next write of its session, which may never come. So an empty write follows a larger result. */
+    /** All replicas keep a result until the next write of its session, which may never come. So the idle sessions keep this much, and an empty write follows further results. */
     private static final long KEPT_BYTES = 1 << 20;
+    /** A shorter result is not worth a write. */
+    private static final long SMALL_BYTES = 16 << 10;
 
     private final NettyLoop loop;
     private final LeaderLink ofAllClients;
     private final Reply noClient;
     /** Sessions without a write in progress. The one that was used last is first. */
     private final Deque<Session> idle = new ArrayDeque<>();
+    /** The sum of their {@link Session#keptBytes}. */
+    private long keptBytes;
 
     /** A session. {@code sequence} is the number of its last write. */
     static final class Session {
@@ -38,6 +42,8 @@ final class Sessions {
         long sequence;
         /** When the shard executed its last write. */
         private long usedNanos;
+        /** The size of its last result, unless that is small. */
+        private long keptBytes;
 
         private Session(SessionToken token, long nowNanos) {
             this.token = token;
@@ -55,10 +61,11 @@ final class Sessions {
     void take(LeaderLink link, Reply reply, Consumer<Session> taken, Consumer<RespValue> refused) {
         Session session = idle.poll();
         if (session != null && loop.nowNanos() - session.usedNanos < MAX_IDLE_NANOS) {
+            keptBytes -= session.keptBytes;
             taken.accept(session);
             return;
         }
-        idle.clear(); // The others have been idle for longer.
+        expired();
         LeaderCall.repeat(link, loop, new ShardWork.Open(), reply, value -> {
             SessionToken token = value instanceof RespValue.Bulk bulk ? SessionToken.parse(bulk.bytes()) : null;
             if (token == null) {
@@ -77,7 +84,9 @@ final class Sessions {
     void release(Session session, boolean isUsed) {
         if (session == Session.NONE) {
             return;
-        } else if (isUsed) {
+        }
+        keptBytes += session.keptBytes;
+        if (isUsed) {
             session.usedNanos = loop.nowNanos();
             idle.addFirst(session);
         } else {
@@ -87,10 +96,16 @@ final class Sessions {
 
     /** Takes back a session whose last work has ended with this result. */
     void release(Session session, RespValue result) {
-        if (session == Session.NONE || result.heapBytes() <= KEPT_BYTES) {
+        if (session == Session.NONE) {
+            return;
+        }
+        long bytes = result.heapBytes();
+        session.keptBytes = bytes < SMALL_BYTES ? 0 : bytes;
+        if (bytes < SMALL_BYTES || keptBytes + bytes <= KEPT_BYTES) {
             release(session, !result.isNull());
             return;
         }
+        session.keptBytes = 0;
         ShardWork nothing = new ShardWork.Write(session.token, ++session.sequence, List.of());
         LeaderCall.repeat(ofAllClients, loop, nothing, noClient, value -> {
             if (!value.isError()) { // Otherwise the session expires with its result.
@@ -102,5 +117,6 @@ final class Sessions {
     /** Notes that a session has expired. The idle ones have been idle for longer. */
     void expired() {
         idle.clear();
+        keptBytes = 0;
     }
 }

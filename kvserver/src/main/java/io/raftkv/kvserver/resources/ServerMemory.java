@@ -6,6 +6,7 @@ import io.raftkv.ledger.Account;
 import io.raftkv.ledger.Account.Kind;
 import io.raftkv.ledger.Ledger;
 import io.raftkv.raft.MemoryState;
+import io.raftkv.raft.session.SessionLimits;
 import io.raftkv.resp.RequestHeap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -45,6 +46,8 @@ public final class ServerMemory {
     private static final int PAGES_PART = 3;
     /** With fewer pages in memory, a command would wait for the disk at each step. */
     private static final long LEAST_PAGES_BYTES = 2 << 20;
+    /** The results in the sessions of a shard may take this part of the heap, as the largest reply to a read does. */
+    private static final int SESSIONS_PART = 16;
     /** See {@link #pressure}. */
     private static final int ELASTIC_PART = 2;
 
@@ -66,6 +69,8 @@ public final class ServerMemory {
     final Account droppedStates;
     /** What a long write has outside the engine, such as the values of a script. */
     final Account longWrites;
+    /** The large results of forwarded writes, while they arrive. */
+    public final Account results;
     /** Requests that wait for a leader or for room, and the copies of transactions that are executed. */
     public final Account heldRequests;
 
@@ -119,6 +124,7 @@ public final class ServerMemory {
         droppedStates = ledger.open("dropped-states", Kind.PASSING, 0);
         pages = ledger.open("page-cache", Kind.CACHE, 0);
         longWrites = ledger.open("long-writes", Kind.PASSING, 0);
+        results = ledger.open("results", Kind.PASSING, 0);
         heldRequests = ledger.open("held-requests", Kind.RESERVED, GUARANTEED_BYTES);
         blockedClients = ledger.open("blocked-clients", Kind.LASTING, GUARANTEED_BYTES);
         transactions = ledger.open("transactions", Kind.LASTING, GUARANTEED_BYTES);
@@ -154,6 +160,16 @@ public final class ServerMemory {
     /** Counts the heap of the server's event loops. Must be called once. */
     public void countLoops(int loops) {
         base.add((loops - 1) * LOOP_BYTES);
+    }
+
+    /** Returns the limits that a new session sets for its shard. */
+    public SessionLimits sessionLimits() {
+        SessionLimits most = SessionLimits.DEFAULT;
+        return new SessionLimits(
+                most.maxSessions(),
+                most.maxResults(),
+                most.maxResultBytes(),
+                Math.min(most.maxTotalBytes(), heapBytes() / SESSIONS_PART));
     }
 
     /** Returns the largest size of the heap. */
@@ -301,7 +317,7 @@ public final class ServerMemory {
     }
 
     private long passingBytes() {
-        return oldPages.usedBytes() + droppedStates.usedBytes() + longWrites.usedBytes();
+        return oldPages.usedBytes() + droppedStates.usedBytes() + longWrites.usedBytes() + results.usedBytes();
     }
 
     /** Returns whether readers still keep the state of a replica that is gone. */

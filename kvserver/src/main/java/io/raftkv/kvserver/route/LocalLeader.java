@@ -26,10 +26,10 @@ import io.raftkv.kvserver.shard.request.BlockingCall;
 import io.raftkv.kvserver.shard.request.KeyUse;
 import io.raftkv.kvserver.shard.request.ShardRead;
 import io.raftkv.kvserver.shard.request.ShardTask;
+import io.raftkv.ledger.Account;
 import io.raftkv.protocol.Feature;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.session.SessionCommand;
-import io.raftkv.raft.session.SessionLimits;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
@@ -63,6 +63,11 @@ public final class LocalLeader implements LeaderLink.Leader {
         this.statistics = statistics;
         this.across = new AcrossLeader(shards, statistics);
         this.feed = new FeedLeader(shards);
+    }
+
+    @Override
+    public Account results() {
+        return shards.memory.results;
     }
 
     @Override
@@ -147,7 +152,7 @@ public final class LocalLeader implements LeaderLink.Leader {
                         reply);
             } else {
                 String label = String.valueOf(reply.connection().remoteAddress());
-                propose(shard, SessionCommand.register(label, SessionLimits.DEFAULT), reply);
+                propose(shard, SessionCommand.register(label, shards.memory.sessionLimits()), reply);
             }
         } catch (CommandException e) {
             reply.send(e.reply());

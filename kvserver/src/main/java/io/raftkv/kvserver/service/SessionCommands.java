@@ -23,7 +23,6 @@ import io.raftkv.protocol.KvCommands;
 import io.raftkv.protocol.WrongShard;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.session.SessionCommand;
-import io.raftkv.raft.session.SessionLimits;
 import io.raftkv.resp.CommandTable;
 import io.raftkv.resp.ForwardedReply;
 import io.raftkv.resp.Reply;
@@ -103,7 +102,8 @@ final class SessionCommands {
         if (subcommand.equals("OPEN") && args.length == 3) {
             // The label helps to find the client in a dump of the log.
             return write(
-                    key, SessionCommand.register(String.valueOf(connection.remoteAddress()), SessionLimits.DEFAULT));
+                    key,
+                    SessionCommand.register(String.valueOf(connection.remoteAddress()), shards.memory.sessionLimits()));
         } else if (subcommand.equals("CLOSE") && args.length == 4) {
             SessionToken token = tokenOf(connection, args[3], key);
             return write(key, SessionCommand.close(shards.writes.numberOf(token)))

@@ -3,6 +3,7 @@ package io.raftkv.kvserver.shard;
 import io.raftkv.kvserver.apply.AcrossEntries;
 import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.kvserver.apply.Footprint;
+import io.raftkv.kvserver.apply.Recall;
 import io.raftkv.kvserver.apply.StopEntries;
 import io.raftkv.kvserver.apply.WriteParts;
 import io.raftkv.kvserver.apply.WriteStops;
@@ -303,6 +304,9 @@ public final class ShardService {
             refusal = "it is being frozen for an RDB file";
             takeBack(request, null);
             return;
+        } else if (writes.areRecalled() && writeHold.hasProposedWrites() && !request.task.endsTransaction()) {
+            recall(request);
+            return;
         } else if (locks.takesWrite(request, resumeWrite)) {
             return;
         }
@@ -359,6 +363,11 @@ public final class ShardService {
                 refused(request, failure);
             }
         });
+    }
+
+    private void recall(Request request) {
+        refusal = "the results of earlier writes use up the memory";
+        takeBack(request, null);
     }
 
     private void metStop(Request request) {
@@ -433,6 +442,9 @@ public final class ShardService {
     private boolean isTurnedAway(Request request, RespValue result) {
         if (result == WriteStops.PAUSED) {
             metStop(request);
+            return true;
+        } else if (result == Recall.RESULT) {
+            recall(request);
             return true;
         } else if (result == AcrossEntries.LOCKED && leader.isSelf() && !closed) {
             locks.add(request, resumeWrite);
@@ -611,6 +623,8 @@ public final class ShardService {
             int left = held.size();
             if (isGivenUp) {
                 giveUp(first);
+            } else if (leader.isSelf() && first.shouldReturnToSender()) {
+                first.replyWith(tryAgain("earlier replies are unread"));
             } else if (leader.isSelf()) {
                 retriedBytes += first.bytes();
                 submit(first);

@@ -15,7 +15,7 @@ import java.util.Arrays;
  */
 final class StepThrottle {
     /** Some 50 ms, if the code is warm. */
-    private static final long MAX_STEPS = 250_000;
+    static final long MAX_STEPS = 250_000;
 
     /** For a command that was not applied yet. */
     private static final int FIRST_STEPS = 1_000;

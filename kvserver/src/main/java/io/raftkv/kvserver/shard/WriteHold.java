@@ -80,6 +80,10 @@ public final class WriteHold {
         proposed++;
     }
 
+    boolean hasProposedWrites() {
+        return proposed > 0;
+    }
+
     void writeEnded() {
         proposed--;
     }

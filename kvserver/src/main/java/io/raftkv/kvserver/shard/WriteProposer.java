@@ -2,6 +2,7 @@ package io.raftkv.kvserver.shard;
 
 import io.raftkv.kvserver.apply.Allowance;
 import io.raftkv.kvserver.apply.CommandEncoder;
+import io.raftkv.kvserver.apply.Recall;
 import io.raftkv.kvserver.apply.WriteParts;
 import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.resources.ServerMemory;
@@ -42,6 +43,8 @@ final class WriteProposer {
     private final KeyEviction eviction;
     private final StepThrottle slow = new StepThrottle();
     private final WriteBrake brake = new WriteBrake();
+    /** {@link io.raftkv.kvserver.apply.CommandLog#addedBytes} when the last write of a client was proposed. */
+    private long addedAtProposal;
 
     WriteProposer(
             RaftGroup group,
@@ -68,6 +71,7 @@ final class WriteProposer {
             proposeOwn(write, completion);
             return null;
         }
+        addedAtProposal = state.log().addedBytes();
         if (takesMemory && group.lacksDiskSpace()) {
             // A held request would delay the deletions behind it.
             return FullDiskText.refusal(ShardIds.shardOf(group.id()));
@@ -104,6 +108,11 @@ final class WriteProposer {
         } else {
             group.proposeUsingReserve(command, completion);
         }
+    }
+
+    /** Returns whether the log has recalled the writes that were proposed until now. No further write may overtake them. */
+    boolean areRecalled() {
+        return Recall.covers(state.log().addedBytes() - addedAtProposal);
     }
 
     /** Returns whether no write would be refused for a lack of memory or disk space. */
@@ -162,7 +171,8 @@ final class WriteProposer {
 
     /** Notes that a write was applied. Returns whether writes that wait should be proposed now. */
     boolean applied(Request request) {
-        slow.applied(request, state.log().lastSteps());
+        // After a recall, a few writes are proposed at a time. Otherwise most of them would be recalled again.
+        slow.applied(request, Math.max(state.log().lastSteps(), areRecalled() ? StepThrottle.MAX_STEPS : 0));
         return slow.isLow();
     }
 

@@ -8,6 +8,7 @@ import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import io.raftkv.testkit.Patience;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -30,6 +31,31 @@ class SlowWritesTest {
     private static void check(List<CompletableFuture<RespValue>> replies, RespValue expected) throws Exception {
         for (CompletableFuture<RespValue> reply : replies) {
             assertThat(Patience.get(reply)).isEqualTo(expected);
+        }
+    }
+
+    @Test
+    void writesBehindLargeResultsAreProposedAgainInTheirOrder() throws Exception {
+        try (FakeServer server = new FakeServer(1)) {
+            server.memory.limitWrites(Long.MAX_VALUE, 8 << 20);
+            FakeGroup group = server.groups.get(0);
+            RespClient client = server.client();
+            String script = "return {redis.call('incr', KEYS[1]), string.rep('x', ARGV[1])}";
+            for (int i = 0; i < COMMANDS; i++) { // The leader learns that the script is quick.
+                Patience.get(client.send("EVAL", script, "1", "other", "1"));
+            }
+            group.keepBack();
+            int before = group.proposals();
+            List<CompletableFuture<RespValue>> replies =
+                    send(Collections.nCopies(CLIENTS, client), "EVAL", script, "1", "k", "200000");
+            await().until(() -> group.proposals() > before + 10);
+
+            group.release();
+
+            for (int i = 0; i < COMMANDS; i++) {
+                assertThat(Patience.get(replies.get(i)).asList().get(0)).isEqualTo(RespValue.integer(i + 1));
+            }
+            assertThat(group.proposals()).isGreaterThan(before + COMMANDS);
         }
     }
 

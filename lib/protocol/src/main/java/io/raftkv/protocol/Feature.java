@@ -64,7 +64,11 @@ public enum Feature {
     FEED_BUDGET(6, "The default memory of the feed goes to the shards that are in use."),
     STATE_VERSIONS(6, "Servers read only those parts of the coordinator's state that have changed."),
     TRIED_WRITES(6, "A write that changes nothing is served as a read."),
-    REPLY_LIMITS(6, "A pipeline ends by the size of the parts that its reads return, not by that of the whole values.");
+    REPLY_LIMITS(6, "A pipeline ends by the size of the parts that its reads return, not by that of the whole values."),
+    KEPT_RESULTS(
+            6,
+            "Large results count against `maxWriteBytes`, and let later writes wait. Sessions keep all digits of `INCREX`."),
+    FIELD_COUNT_ERRORS(6, "`HGETEX` and `HSETEX` without fields have the errors of Redis.");
 
     /** The level of the last row. */
     static final int NEWEST_LEVEL = 6;

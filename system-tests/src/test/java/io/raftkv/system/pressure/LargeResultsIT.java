@@ -62,6 +62,40 @@ class LargeResultsIT {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"memory, 150, 5", "memory, 150, 30", "memory, 6, 600", "rocksdb, 150, 30", "rocksdb, 6, 400"})
+    void aBurstOfResultsEndsNoServer(String engine, int clients, int items, @TempDir Path folder) throws Exception {
+        String script = "local s, t = string.rep('x', 1e5), {} for i = 1, ARGV[1] do t[i] = s end"
+                + " redis.call('pexpire', KEYS[1], 1e6) return t";
+        try (Cluster cluster =
+                        new Cluster(new Setup(256, 256, engine, "noeviction", 4, "spread", 8, "", false), folder);
+                Load load = new Load(cluster, new SplittableRandom(1))) {
+            cluster.start();
+            Place data = new Place(load.focus(), 0, "");
+            for (int i = 0; i < 10 * clients; i++) { // The many clients meet nearly full servers.
+                cluster.run(data, "SET", data.key("" + i), Writers.value(100_000));
+            }
+            for (int i = 0; i < clients; i++) {
+                Place place = new Place(cluster.group().get(i % cluster.group().size()), 0, "");
+                load.operate(random -> {
+                    try (Connection connection = place.connect()) {
+                        RespValue reply = connection.call("EVAL", script, 1, place.key("0"), items);
+                        assertThat(reply.isError() || reply.asList().size() == items)
+                                .isTrue();
+                        replies.incrementAndGet();
+                    }
+                });
+            }
+
+            load.start();
+            load.stop();
+
+            cluster.assertNeverOutOfMemory();
+            assertThat(replies).hasValue(clients);
+            cluster.awaitShards();
+        }
+    }
+
     private void read(Place place, RespValue list, boolean isScript) throws IOException {
         try (Connection connection = place.connect()) {
             if (!isScript) {

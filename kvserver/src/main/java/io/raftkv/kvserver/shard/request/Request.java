@@ -3,6 +3,7 @@ package io.raftkv.kvserver.shard.request;
 import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.raft.Bytes;
 import io.raftkv.resp.Reply;
+import io.raftkv.resp.RequestHeap;
 import io.raftkv.resp.RespValue;
 import java.util.Objects;
 
@@ -52,6 +53,19 @@ public abstract class Request {
 
     /** Returns the place of the reply in its connection. Only {@link #replyWith} may send it. */
     public abstract Reply reply();
+
+    /**
+     * Returns whether a held write should be repeated by its sender, because its connection has no room for the result. One connection carries the
+     * writes of all clients of a server, and their results would pile up. A large write has reserved memory itself.
+     */
+    public boolean shouldReturnToSender() {
+        return isWrite()
+                && isRepeatedBySender()
+                && !task.endsTransaction()
+                && task.blocking() == null
+                && bytes() <= RequestHeap.LARGE_BYTES
+                && !reply().connection().hasRoomForReplies();
+    }
 
     public boolean isWrite() {
         return task.write() != null;

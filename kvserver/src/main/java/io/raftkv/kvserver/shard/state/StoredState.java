@@ -94,7 +94,7 @@ public final class StoredState implements DurableState {
     @Override
     public void commit(Map<Bytes, Bytes> changed) throws IOException {
         try {
-            changed.forEach((key, value) -> stored.putRecord(key.toArray(), value.toArray()));
+            changed.forEach((key, value) -> stored.putRecord(key.toArray(), value.asByteBuffer()));
             hasChanged = true;
             hasUncommitted = false;
             deleted.changed();

@@ -34,6 +34,8 @@ final class SessionSnapshot {
     private static final int DROPPED_LENGTH = -2;
     /** No log entry is larger, so a larger length shows that the data is something else. */
     private static final int MAX_RESULT_BYTES = 1 << 30;
+    /** A large result is not copied whole. */
+    private static final int PIECE_BYTES = 64 << 10;
 
     private final SessionLimits limits;
     private final long lastId;
@@ -93,7 +95,10 @@ final class SessionSnapshot {
             out.writeInt(DROPPED_LENGTH);
         } else {
             out.writeInt(result.length());
-            out.write(result.toArray());
+            for (int at = 0; at < result.length(); at += PIECE_BYTES) {
+                out.write(result.slice(at, Math.min(result.length(), at + PIECE_BYTES))
+                        .toArray());
+            }
         }
     }
 

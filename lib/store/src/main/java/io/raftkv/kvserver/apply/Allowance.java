@@ -66,8 +66,12 @@ public record Allowance(MemoryState memory, int steps, int kib, int addedKib) {
 
     /** Returns the memory that is left for the write, when {@link CommandLog#addedBytes} has this value. */
     long bytesLeft(long addedBytes) {
-        long addedSince = addedKib < 0 ? 0 : (lowerKib(addedBytes) - addedKib) & Integer.MAX_VALUE;
-        return bytes() - (addedSince << 10);
+        return bytes() - Recall.withoutLeaps(addedSince(addedBytes));
+    }
+
+    /** Returns what other writes have added since this one was proposed. */
+    long addedSince(long addedBytes) {
+        return addedKib < 0 ? 0 : (long) ((lowerKib(addedBytes) - addedKib) & Integer.MAX_VALUE) << 10;
     }
 
     private static int lowerKib(long bytes) {

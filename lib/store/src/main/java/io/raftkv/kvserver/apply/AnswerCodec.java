@@ -38,6 +38,7 @@ public final class AnswerCodec implements ResultCodec {
     public boolean isKept(Object answer) {
         return answer != WriteParts.INCOMPLETE
                 && answer != AcrossEntries.LOCKED
+                && answer != Recall.RESULT
                 && answer != Sharing.PAUSED
                 && answer != WriteStops.PAUSED;
     }

@@ -141,7 +141,7 @@ public final class CommandLog {
     /** The last result of TIME, or 0. */
     private long lastMicros;
 
-    /** The bytes that writes with an {@link Allowance} have added until now. Deletions and the gaps of strings do not count. */
+    /** The bytes that writes with an {@link Allowance} have added until now, also by a {@link Recall}. Deletions and the gaps of strings do not count. */
     private long addedBytes;
 
     private volatile @Nullable String difference;
@@ -364,7 +364,9 @@ public final class CommandLog {
             throw unknown(level, number);
         } else if (number == LoggedCommand.ALLOWANCE && Feature.WHOLE_WRITES.isIn(level)) {
             lastAllowance = lastAllowance.next(database, in);
-            return apply(entry, in, lastAllowance, engine);
+            return Feature.KEPT_RESULTS.isIn(level)
+                    ? applyUnlessRecalled(entry, in, lastAllowance, engine)
+                    : apply(entry, in, lastAllowance, engine);
         } else if (!stops.isEmpty() && StoppedCommands.contain(number, database, new LoggedCommand.Reader(in.rest()))) {
             return WriteStops.PAUSED;
         }
@@ -422,6 +424,16 @@ public final class CommandLog {
             case LoggedCommand.STOPS -> StopEntries.apply(database, in.args(), entry, this);
             default -> throw unknown(level, number);
         };
+    }
+
+    private RespValue applyUnlessRecalled(
+            EntryInfo entry, LoggedCommand.Reader in, Allowance allowance, Engine engine) {
+        if (Recall.covers(allowance.addedSince(addedBytes))) {
+            return Recall.RESULT;
+        }
+        RespValue result = apply(entry, in, allowance, engine);
+        addedBytes += Recall.bytesOf(result, allowance, addedBytes);
+        return result;
     }
 
     private RespValue flush(EntryInfo entry, int database, Engine engine, @Nullable Observer active) {

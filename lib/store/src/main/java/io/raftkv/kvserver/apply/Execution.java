@@ -56,6 +56,9 @@ sealed class Execution permits EarlyExecution, PartExecution {
     /** A reply exists as objects, and encoded. */
     private static final int REPLY_COPIES = 2;
 
+    /** Further encoded copies: one for the session on disk, and one for the server of the client. */
+    private static final int LATER_COPIES = 2;
+
     final CommandLog log;
     final Engine engine;
     private final EntryInfo entry;
@@ -233,7 +236,8 @@ sealed class Execution permits EarlyExecution, PartExecution {
         Allowance allowed = allowed();
         memory = allowed.memory();
         log.feed.beginWrite();
-        WriteAttempts.Write write = new WriteAttempts.Write(name, undo, length > QUICK_WRITE_BYTES, body);
+        WriteAttempts.Write write = new WriteAttempts.Write(
+                name, undo, length > QUICK_WRITE_BYTES, undo == Undo.NEVER ? body : () -> held(body.get()));
         RespValue reply = mayBeLong
                 ? log.writes.execute(write, allowed, log.addedBytes(), engine)
                 : log.writes.executeQuickly(write, allowed, engine);
@@ -244,6 +248,15 @@ sealed class Execution permits EarlyExecution, PartExecution {
             log.reportCounts();
         }
         return reply;
+    }
+
+    /** Ends a unit whose result could not be delivered, while it can still be undone. */
+    private RespValue held(RespValue result) {
+        if (log.writes.meter().peakBytes() > WriteAttempts.QUICK_BYTES && Feature.KEPT_RESULTS.isIn(level)) {
+            long encoded = ReplySize.encoded(result);
+            log.writes.meter().holdResult(ReplySize.of(result) + encoded, LATER_COPIES * encoded);
+        }
+        return result;
     }
 
     /** Executes a command under the meter. */

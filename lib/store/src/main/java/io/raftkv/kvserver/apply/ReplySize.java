@@ -11,19 +11,29 @@ import java.util.List;
  */
 final class ReplySize {
     private static final int BYTES_PER_VALUE = 32;
+    private static final int ENCODED_BYTES_PER_VALUE = 6;
 
     private ReplySize() {}
 
     static long of(RespValue reply) {
+        return of(reply, BYTES_PER_VALUE);
+    }
+
+    /** Returns about the length of {@link RespValue#toBytes}. */
+    static long encoded(RespValue reply) {
+        return of(reply, ENCODED_BYTES_PER_VALUE);
+    }
+
+    private static long of(RespValue reply, int perValue) {
         if (reply instanceof RespValue.Bulk bulk) {
-            return BYTES_PER_VALUE + (long) bulk.bytes().length;
+            return perValue + (long) bulk.bytes().length;
         } else if (reply instanceof RespValue.Verbatim verbatim) {
-            return BYTES_PER_VALUE + 2L * verbatim.text().length();
+            return perValue + 2L * verbatim.text().length();
         }
-        long sum = BYTES_PER_VALUE;
+        long sum = perValue;
         List<RespValue> items = itemsOf(reply);
         for (int i = 0; i < items.size(); i++) {
-            sum += of(items.get(i));
+            sum += of(items.get(i), perValue);
         }
         return sum;
     }

@@ -108,6 +108,17 @@ public final class Meter {
         check(0);
     }
 
+    /**
+     * Counts the result of the write, whose parts {@link #hold} may have counted already.
+     *
+     * @param laterBytes must fit too, but only some servers take them, after the write
+     */
+    public void holdResult(long bytes, long laterBytes) {
+        copied = 0;
+        held = Math.max(held, bytes);
+        check(Math.max(0, bytes + laterBytes - held));
+    }
+
     /** Returns the most memory that {@link #holdForScript} accepts now. */
     public long roomForScript() {
         return maxBytes - (bytes() - copied - ofScript);

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.engine;
 
+import java.nio.ByteBuffer;
 import java.util.function.BiConsumer;
 
 /**
@@ -22,13 +23,13 @@ final class PageRecords {
         return root;
     }
 
-    void put(byte[] key, byte[] value) {
+    void put(byte[] key, ByteBuffer value) {
         if (editor.find(root, key, key.length)) {
-            editor.resize(value.length);
+            editor.resize(value.remaining());
         } else {
-            editor.insert(key, key.length, value.length);
+            editor.insert(key, key.length, value.remaining());
         }
-        System.arraycopy(value, 0, editor.array(), editor.valueAt(), value.length);
+        value.get(editor.array(), editor.valueAt(), value.remaining());
         root = editor.root();
     }
 

@@ -5,6 +5,7 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -114,8 +115,8 @@ public final class StoredEngine {
     }
 
     /** Stores a record. An empty value removes the record. */
-    public void putRecord(byte[] key, byte[] value) {
-        if (value.length == 0) {
+    public void putRecord(byte[] key, ByteBuffer value) {
+        if (!value.hasRemaining()) {
             records.remove(key);
         } else {
             records.put(key, value);

@@ -43,6 +43,7 @@ class WholeWritesTest {
     private long steps = STEPS;
     private long bytes = BYTES;
     private long index;
+    private int level = Feature.WHOLE_WRITES.level();
 
     /** The added bytes when all further writes were proposed; negative if each is proposed after the one before was applied. */
     private long proposedAt = -1;
@@ -133,7 +134,7 @@ class WholeWritesTest {
     }
 
     private RespValue run(String... words) throws CommandException {
-        return apply(CommandEncoder.encodeOnce(command(words), Feature.WHOLE_WRITES.level(), LIMITS, 1, 1));
+        return apply(CommandEncoder.encodeOnce(command(words), level, LIMITS, 1, 1));
     }
 
     private RespValue exec(Queued... commands) throws CommandException {
@@ -150,6 +151,45 @@ class WholeWritesTest {
         assertThat(write.call().errorMessage()).contains(error).endsWith("nothing was changed");
         assertThat(inPlace.state()).isEqualTo(before);
         assertThat(inPlace.messages).isEmpty();
+    }
+
+    @Test
+    void aScriptIsUndoneIfTheCopiesOfItsResultDoNotFit() throws Exception {
+        String script = "redis.call('incr', 'n') return string.rep('x', 20e6)";
+        assertThat(eval(script)).isInstanceOf(RespValue.Bulk.class);
+
+        level = Feature.KEPT_RESULTS.level();
+
+        assertUndone(() -> eval(script), "OOM");
+        assertThat(eval(script.replace("20e6", "15e6"))).isInstanceOf(RespValue.Bulk.class);
+    }
+
+    @Test
+    void largeResultsRecallOnlyTheWritesThatWereProposedBefore() throws Exception {
+        level = Feature.KEPT_RESULTS.level();
+        run("set", "large", "x".repeat(3 << 20));
+        proposedAt = inPlace.log.addedBytes();
+
+        run("getex", "large");
+        assertThat(run("incr", "n")).isEqualTo(RespValue.integer(1));
+        run("getex", "large");
+        assertThat(run("incr", "n")).isSameAs(Recall.RESULT);
+        assertThat(AnswerCodec.INSTANCE.isKept(Recall.RESULT)).isFalse();
+
+        proposedAt = -1;
+        assertThat(run("incr", "n")).isEqualTo(RespValue.integer(2));
+    }
+
+    @Test
+    void aSessionKeepsTheDigitsOfAnIncrement() throws Exception {
+        level = Feature.KEPT_RESULTS.level();
+        String digits = "0.10000000000000001";
+
+        Bytes kept = AnswerCodec.INSTANCE.encode(run("increx", "n", "byfloat", digits));
+
+        assertThat(((RespValue) AnswerCodec.INSTANCE.decode(kept)).asList())
+                .map(RespValue::asText)
+                .containsExactly(digits, digits);
     }
 
     @Test

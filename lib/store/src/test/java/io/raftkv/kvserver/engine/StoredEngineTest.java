@@ -7,6 +7,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -53,7 +54,7 @@ class StoredEngineTest {
 
     private CompletableFuture<Void> save(StoredEngine engine, RandomCommands commands) {
         long number = commands.index;
-        engine.putRecord(COUNT, Long.toString(number).getBytes(StandardCharsets.UTF_8));
+        engine.putRecord(COUNT, StandardCharsets.UTF_8.encode(Long.toString(number)));
         saved.put(number, commands.continueWith(engine.engine(), new Random(number)));
         return engine.checkpoint(out -> out.write(Long.toString(number).getBytes(StandardCharsets.UTF_8)));
     }
@@ -102,7 +103,7 @@ class StoredEngineTest {
         for (int i = 0; i < RandomCommands.DATABASES; i++) {
             engine.engine().begin(i, commands.index + 1, commands.timeMs).clear();
         }
-        engine.putRecord(COUNT, new byte[0]);
+        engine.putRecord(COUNT, ByteBuffer.allocate(0));
         while (engine.engine().tidy(1_000)) {}
         for (int i = 0; i < 3; i++) {
             engine.checkpoint(out -> {}).get();

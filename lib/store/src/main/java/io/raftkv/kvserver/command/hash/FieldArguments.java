@@ -5,6 +5,7 @@ import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
@@ -82,7 +83,7 @@ record FieldArguments(List<byte[]> words, Set<String> options, long deadlineMs) 
         for (int i = 2; i < args.count(); i++) {
             String option = args.option(i);
             if (option.equals("FIELDS")) {
-                if (fields != null || i + 2 >= args.count()) {
+                if (fields != null || i + (args.has(Feature.FIELD_COUNT_ERRORS) ? 1 : 2) >= args.count()) {
                     throw new CommandException(fields != null ? TWICE : Errors.wrongArguments(name));
                 }
                 fields = fields(args, i, sets ? 2 : 1, "ERR invalid number of fields");

@@ -143,8 +143,11 @@ final class BoundedIncrement {
         return RespValue.array(reply(after), reply(applied));
     }
 
-    private static RespValue reply(FloatingNumber number) {
-        return new RespValue.DecimalText(new String(number.bytes(), StandardCharsets.ISO_8859_1));
+    private RespValue reply(FloatingNumber number) {
+        String digits = new String(number.bytes(), StandardCharsets.ISO_8859_1);
+        return args.has(Feature.KEPT_RESULTS)
+                ? RespValue.DecimalText.marked(digits)
+                : new RespValue.DecimalText(digits);
     }
 
     /** Checks the options together. Returns the deadline of the key after the command. */
