@@ -46,7 +46,7 @@ public final class ServerMemory {
     private static final int PAGES_PART = 3;
     /** With fewer pages in memory, a command would wait for the disk at each step. */
     private static final long LEAST_PAGES_BYTES = 2 << 20;
-    /** The results in the sessions of a shard may take this part of the heap, as the largest reply to a read does. */
+    /** The results in the sessions of a shard always get this part of the heap, as the largest reply to a read does. */
     private static final int SESSIONS_PART = 16;
     /** See {@link #pressure}. */
     private static final int ELASTIC_PART = 2;
@@ -162,6 +162,11 @@ public final class ServerMemory {
         base.add((loops - 1) * LOOP_BYTES);
     }
 
+    /** Returns the bytes of results that the sessions of a shard may keep also in a full server. */
+    public long leastResultBytes() {
+        return heapBytes() / SESSIONS_PART;
+    }
+
     /** Returns the limits that a new session sets for its shard. */
     public SessionLimits sessionLimits() {
         SessionLimits most = SessionLimits.DEFAULT;
@@ -169,7 +174,7 @@ public final class ServerMemory {
                 most.maxSessions(),
                 most.maxResults(),
                 most.maxResultBytes(),
-                Math.min(most.maxTotalBytes(), heapBytes() / SESSIONS_PART));
+                Math.min(most.maxTotalBytes(), Math.max(leastResultBytes(), ledger.lastingFreeBytes() / 2)));
     }
 
     /** Returns the largest size of the heap. */

@@ -107,7 +107,12 @@ public final class LocalLeader implements LeaderLink.Leader {
                 shards.submit(task(shard, read, cache, reply), reply);
             } else if (work instanceof ShardWork.Write write) {
                 Turn turn = new Turn(write.session(), write.sequence());
-                shards.write(shards.writes.pipeline(shard, slotOf(write.commands()), write.commands(), turn), reply);
+                ShardWrite pipeline = shards.writes.pipeline(shard, slotOf(write.commands()), write.commands(), turn);
+                if (write.commands().isEmpty()) { // It frees the last result of its session.
+                    shards.submit(pipeline.toTask().using(KeyUse.ENDS_TRANSACTION), reply);
+                } else {
+                    shards.write(pipeline, reply);
+                }
             } else if (work instanceof ShardWork.Try tried) {
                 List<Queued> commands = tried.commands();
                 shards.submit(

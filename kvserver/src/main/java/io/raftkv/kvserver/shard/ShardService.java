@@ -623,7 +623,7 @@ public final class ShardService {
             int left = held.size();
             if (isGivenUp) {
                 giveUp(first);
-            } else if (leader.isSelf() && first.shouldReturnToSender()) {
+            } else if (leader.isSelf() && first.canWaitAtSender() && resultsPileUp(first)) {
                 first.replyWith(tryAgain("earlier replies are unread"));
             } else if (leader.isSelf()) {
                 retriedBytes += first.bytes();
@@ -635,6 +635,11 @@ public final class ShardService {
                 leader.redirect(first);
             }
         }
+    }
+
+    /** One connection carries the writes of all clients of a server. While some are held, it brings no acknowledgements of results. */
+    private boolean resultsPileUp(Request request) {
+        return !request.reply().connection().hasRoomForReplies() || sessions.resultBytes() > memory.leastResultBytes();
     }
 
     private boolean isOverdue(Request request) {

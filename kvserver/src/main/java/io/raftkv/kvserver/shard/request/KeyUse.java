@@ -11,7 +11,7 @@ import java.util.List;
  * @param mayWait if not, the reply to a conflict is {@link io.raftkv.kvserver.apply.AcrossEntries#LOCKED}
  */
 public record KeyUse(Footprint footprint, boolean takesLocks, boolean mayWait) {
-    /** Of a command that ends a transaction, or changes a write stop. Other requests wait for it, so nothing may hold it back. */
+    /** Of a command that ends a transaction, changes a write stop, or frees a result. Other requests wait for it, so nothing may hold it back. */
     public static final KeyUse ENDS_TRANSACTION = waiting(Footprint.of(List.of(), List.of()));
 
     public static KeyUse waiting(Footprint footprint) {

@@ -54,17 +54,13 @@ public abstract class Request {
     /** Returns the place of the reply in its connection. Only {@link #replyWith} may send it. */
     public abstract Reply reply();
 
-    /**
-     * Returns whether a held write should be repeated by its sender, because its connection has no room for the result. One connection carries the
-     * writes of all clients of a server, and their results would pile up. A large write has reserved memory itself.
-     */
-    public boolean shouldReturnToSender() {
+    /** Returns whether this is a small write that can as well wait at the server of its client. */
+    public boolean canWaitAtSender() {
         return isWrite()
                 && isRepeatedBySender()
                 && !task.endsTransaction()
                 && task.blocking() == null
-                && bytes() <= RequestHeap.LARGE_BYTES
-                && !reply().connection().hasRoomForReplies();
+                && bytes() <= RequestHeap.LARGE_BYTES;
     }
 
     public boolean isWrite() {
