@@ -56,6 +56,9 @@ final class ForwardCommand implements CommandHandler {
         try {
             int shard = shardIn(args[1]);
             ShardWork work = AcrossWork.parse(args, limits);
+            if (work.isWrite() && ClientState.of(connection).forwardedCache == null) {
+                connection.willPushResults();
+            }
             if (work instanceof ShardWork.Wait wait) {
                 replyLater(shard, wait, reply);
             } else if (work instanceof ShardWork.End end) {
@@ -175,7 +178,7 @@ final class ForwardCommand implements CommandHandler {
                 connection.push(message(work.id(), value));
             }
 
-            /** The reply has been sent, so it cannot count memory. Messages have a limit of their own. */
+            /** The reply has been sent, so it cannot count memory. The port limits unread output. */
             @Override
             public boolean reserve(long bytes, Runnable retry, Consumer<RespValue> refuse) {
                 return true;

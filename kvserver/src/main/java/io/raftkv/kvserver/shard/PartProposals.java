@@ -12,6 +12,7 @@ import io.raftkv.resp.RespValue;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,8 +45,8 @@ final class PartProposals {
         this.sessions = sessions;
     }
 
-    /** Like {@link RaftGroup#propose}, except that later proposals may overtake the write. */
-    void propose(Bytes write, Allowance allowance, Completion completion) {
+    /** Like {@link RaftGroup#propose}, except that later proposals may overtake the write. It gets its allowance when its parts are stored. */
+    void propose(Bytes write, Supplier<Allowance> allowance, Completion completion) {
         if (sessions.wasExecuted(write)) {
             group.propose(WriteParts.last(write, 0), completion); // The session has the result.
         } else if (current != null) {
@@ -82,7 +83,7 @@ final class PartProposals {
     /** One write on its way into the log. */
     private final class Upload {
         private final Bytes write;
-        private final Allowance allowance;
+        private final Supplier<Allowance> allowance;
         private final Completion completion;
         private final int count;
         private long id;
@@ -92,7 +93,7 @@ final class PartProposals {
         private int stored;
         private boolean isLastProposed;
 
-        Upload(Bytes write, Allowance allowance, Completion completion) {
+        Upload(Bytes write, Supplier<Allowance> allowance, Completion completion) {
             this.write = write;
             this.allowance = allowance;
             this.completion = completion;
@@ -110,7 +111,7 @@ final class PartProposals {
         private void proposeMore() {
             if (stored == count) {
                 isLastProposed = true;
-                Bytes last = allowance.before(WriteParts.last(write, id));
+                Bytes last = allowance.get().before(WriteParts.last(write, id));
                 new Entry(last, result -> end(() -> completion.succeeded(result))).run();
             }
             while (proposed < Math.min(count, stored + WINDOW) && current == this) {

@@ -88,7 +88,7 @@ final class WriteProposer {
             }
             group.propose(refused, completion);
         } else if (WriteParts.isNeeded(write)) {
-            parts.propose(write, allowance(room, write), completion);
+            proposeInParts(write, room, completion);
         } else if (request.task.blocking() == null && isSlowed()) {
             return SLOWED;
         } else if (request.task.blocking() == null && !slow.begin(request)) {
@@ -104,10 +104,15 @@ final class WriteProposer {
     /** Proposes a command of the server itself, whatever memory and disk allow for clients. */
     void proposeOwn(Bytes command, Completion completion) {
         if (WriteParts.isNeeded(command)) {
-            parts.propose(command, allowance(MemoryState.FREE, command), completion);
+            proposeInParts(command, MemoryState.FREE, completion);
         } else {
             group.proposeUsingReserve(command, completion);
         }
+    }
+
+    /** The stored parts are a further copy, which the write frees before it is executed. */
+    private void proposeInParts(Bytes write, MemoryState room, Completion completion) {
+        parts.propose(write, () -> allowance(room, (EXECUTED_COPIES + 1) * write.length()), completion);
     }
 
     /** Returns whether the log has recalled the writes that were proposed until now. No further write may overtake them. */
@@ -135,10 +140,13 @@ final class WriteProposer {
     }
 
     private Allowance allowance(MemoryState room, Bytes write) {
+        return allowance(room, EXECUTED_COPIES * write.length());
+    }
+
+    private Allowance allowance(MemoryState room, long reservedBytes) {
         // Scripts may use the reserve of the disk to delete data, but must not add any.
         boolean lacksDisk = room == MemoryState.FREE && group.lacksDiskSpace();
-        return memory.allowance(
-                lacksDisk ? MemoryState.FULL : room, state.log().addedBytes(), EXECUTED_COPIES * write.length());
+        return memory.allowance(lacksDisk ? MemoryState.FULL : room, state.log().addedBytes(), reservedBytes);
     }
 
     /** Returns the memory of this server. It counts as full if a server that a majority needs has no memory for more data. */

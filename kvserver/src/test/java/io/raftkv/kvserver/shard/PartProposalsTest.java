@@ -85,7 +85,7 @@ class PartProposalsTest {
     }
 
     private void propose(PartProposals leader) {
-        leader.propose(write, Allowance.of(MemoryState.FREE, 1 << 30, 1 << 30, 0), new Completion() {
+        leader.propose(write, () -> Allowance.of(MemoryState.FREE, 1 << 30, 1 << 30, 0), new Completion() {
             @Override
             public void succeeded(Object result) {
                 results.add(((SessionReply) result).result());

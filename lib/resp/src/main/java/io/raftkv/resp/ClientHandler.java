@@ -150,8 +150,9 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
                 inFlight.decrementAndGet();
             } else {
                 if (room == null && command.account != null) {
-                    room = new ReplyRoom(command.account);
-                    decoder.reserveIn(room, () -> !awaiting.isEmpty() && awaiting.getFirst().account != null);
+                    room = new ReplyRoom(
+                            command.account, () -> !awaiting.isEmpty() && awaiting.getFirst().account != null);
+                    decoder.reserveIn(room);
                 }
                 awaiting.add(command);
                 requests.request(command.args);

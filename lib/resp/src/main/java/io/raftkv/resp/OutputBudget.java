@@ -32,6 +32,9 @@ final class OutputBudget {
 
     // The heap and the direct memory have the same limit by default, and a reply is in both for a moment.
     private static final int SHARE_OF_HEAP = 8;
+    /** Of the heap. Both ports together leave room for the largest result. */
+    private static final int PART_FOR_SLOW_READERS = 3;
+
     private static final int PART_FOR_UNSENT = 16;
     private static final int PART_FOR_BLOCKED_INPUT = 4;
     /** Waking thousands of connections for each reply that was sent would use all CPU time. */
@@ -41,6 +44,7 @@ final class OutputBudget {
 
     private final long maxBytes;
     private final Account account;
+    final SlowReaders slowReaders;
     private final AtomicBoolean isPollPlanned = new AtomicBoolean();
     private final AtomicLong held = new AtomicLong();
     /** The part of {@link #held} that waits for sockets. */
@@ -63,6 +67,7 @@ final class OutputBudget {
     OutputBudget(long maxBytes, Ledger ledger, String name) {
         this.maxBytes = maxBytes;
         this.account = ledger.open(name, Account.Kind.RESERVED, GUARANTEED_BYTES);
+        this.slowReaders = new SlowReaders(Math.max(maxBytes, ledger.heapBytes() / PART_FOR_SLOW_READERS));
     }
 
     /** Creates a budget of one eighth of the heap, and at least twice the size of the largest request. */
@@ -86,11 +91,6 @@ final class OutputBudget {
 
     boolean isFull() {
         return held.get() >= maxBytes;
-    }
-
-    /** Returns whether unread output takes half of the direct memory. Only the results of writes get so far, because they reserve nothing. */
-    boolean isOverdrawn() {
-        return unsent.get() > Math.max(maxBytes, account.ledger().heapBytes() / 2);
     }
 
     /**

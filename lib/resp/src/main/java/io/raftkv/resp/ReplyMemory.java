@@ -469,11 +469,6 @@ final class ReplyMemory {
         return server.isFull() && unreadBytes > RELIEVED_BYTES;
     }
 
-    /** Returns whether the client must be disconnected, because it has much unread output in an {@linkplain OutputBudget#isOverdrawn overdrawn} budget. */
-    boolean isOverdrawn() {
-        return counted > RELIEVED_BYTES && server.isOverdrawn();
-    }
-
     /** Counts the output that the socket has not accepted yet, and again when it has. Called after each flush. */
     void flushed() {
         countUnsent();
@@ -488,9 +483,16 @@ final class ReplyMemory {
     void countUnsent() {
         long unsent = Math.max(0, unsent() - sharedBytes);
         if (!ended && unsent != counted) {
-            server.addUnsent(unsent - counted);
-            counted = unsent;
+            count(unsent);
         }
+    }
+
+    private void count(long unsent) {
+        if (Math.max(unsent, counted) >= SlowReaders.LEAST_BYTES) {
+            server.slowReaders.count(channel, unsent);
+        }
+        server.addUnsent(unsent - counted);
+        counted = unsent;
     }
 
     private void drained() {
@@ -527,8 +529,7 @@ final class ReplyMemory {
         dropRequest();
         releaseInput(keptInputBytes);
         parked.clear();
-        server.addUnsent(-counted);
-        counted = 0;
+        count(0);
     }
 
     /** Returns the bytes of output that the socket has not accepted yet. */

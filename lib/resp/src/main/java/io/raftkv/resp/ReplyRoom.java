@@ -3,15 +3,17 @@ package io.raftkv.resp;
 import io.raftkv.ledger.Account;
 import io.raftkv.ledger.Claim;
 import io.raftkv.ledger.Ledger;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reserves the heap for the large bulk strings that one {@link RespClient} receives.
  *
  * <p>Threads: the connection's loop.
  */
-final class ReplyRoom {
+final class ReplyRoom implements ValueDecoder.Room {
     /** A shorter bulk string needs no reservation. */
-    static final int LEAST_BYTES = 1 << 20;
+    private static final int LEAST_BYTES = 1 << 20;
 
     /** The bytes, and what the receiver decodes from them. */
     private static final int COPIES = 2;
@@ -20,15 +22,23 @@ final class ReplyRoom {
 
     private final Account account;
     private final HeapClaim claim;
+    private final BooleanSupplier countsNextReply;
     private long heldBytes;
+    /** Of the last bulk string; 0 unless it was refused. */
+    private long refusedBytes;
 
-    ReplyRoom(Account account) {
+    /** @param countsNextReply false if the sender of the command has reserved the memory. Messages always count */
+    ReplyRoom(Account account, BooleanSupplier countsNextReply) {
         this.account = account;
         this.claim = new HeapClaim(account);
+        this.countsNextReply = countsNextReply;
     }
 
-    /** Takes the heap for a bulk string of the present reply, or continues to wait for it. */
-    Claim.Outcome take(long length) {
+    @Override
+    public boolean take(long length, boolean isInMessage) {
+        if (length < LEAST_BYTES || !(isInMessage || countsNextReply.getAsBoolean())) {
+            return true;
+        }
         long bytes = COPIES * length;
         Ledger ledger = account.ledger();
         Claim.Outcome outcome = Claim.Outcome.GRANTED;
@@ -41,13 +51,16 @@ final class ReplyRoom {
             }
         }
         heldBytes += outcome == Claim.Outcome.GRANTED ? bytes : 0;
-        return outcome;
+        refusedBytes = outcome == Claim.Outcome.REFUSED ? bytes : 0;
+        return outcome == Claim.Outcome.GRANTED;
     }
 
-    /** Returns what stands for a refused bulk string. */
-    RespValue refusal(long length) {
-        return RespValue.error("REPLYDROPPED the command was executed once, but there is no memory for its reply: "
-                + account.refusal(COPIES * length));
+    @Override
+    public @Nullable RespValue refusal() {
+        return refusedBytes == 0
+                ? null
+                : RespValue.error("REPLYDROPPED the command was executed once, but there is no memory for its reply: "
+                        + account.refusal(refusedBytes));
     }
 
     /** The reply was passed on, or the connection has ended. */

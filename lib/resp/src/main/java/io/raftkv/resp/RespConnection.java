@@ -57,6 +57,9 @@ public interface RespConnection {
      */
     void push(RespValue.Push push);
 
+    /** Lets the limits of replies apply to all further messages, because these are results of commands, which must not be lost. */
+    default void willPushResults() {}
+
     /**
      * Sends a value that is no reply, as MONITOR does. Works with both protocols. Other rules are those of {@link #push}.
      */

@@ -9,7 +9,6 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.socket.DuplexChannel;
-import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCounted;
 import io.netty.util.concurrent.AbstractEventExecutor;
 import io.raftkv.net.UnixSocket;
@@ -43,8 +42,6 @@ final class ServerConnection implements RespConnection {
 
     /** Unsent bytes above which messages wait for the socket. */
     private static final int COLLECT_BYTES = 16 * 1024;
-
-    private static final int TLS_PIECE_BYTES = 32 * 1024;
 
     /** See {@link #isOutputFull}. */
     private static final int INPUT_PER_OUTPUT = 4;
@@ -89,6 +86,7 @@ final class ServerConnection implements RespConnection {
     /** Whether messages are in the encoder until the client has read earlier output. */
     private boolean messagesWait;
 
+    private volatile boolean pushesResults;
     private int pauses;
     private boolean watchesEnd;
     private volatile boolean closing;
@@ -329,18 +327,8 @@ final class ServerConnection implements RespConnection {
     private void write(ByteBuf bytes) {
         unflushed = true;
         flushes.traffic().sent(bytes.readableBytes());
-        if (bytes.isDirect() || channel.pipeline().get(SslHandler.class) == null) {
-            // A void promise saves an object. Failures reach exceptionCaught.
-            channel.write(bytes, channel.voidPromise());
-            return;
-        }
-        // A socket copies a value out of the heap at once. TLS would keep it there until the client reads, and encrypt
-        // it in one step.
-        while (bytes.isReadable()) {
-            int length = Math.min(bytes.readableBytes(), TLS_PIECE_BYTES);
-            channel.write(channel.alloc().ioBuffer(length).writeBytes(bytes, length), channel.voidPromise());
-        }
-        bytes.release();
+        // A void promise saves an object. Failures reach exceptionCaught.
+        channel.write(bytes, channel.voidPromise());
     }
 
     /** Postpones the flush: the caller must call {@link #flush} within this loop iteration. */
@@ -363,11 +351,7 @@ final class ServerConnection implements RespConnection {
             unflushed = false;
             channel.flush();
             memory.flushed();
-            if (memory.isOverdrawn()) {
-                LOG.warn(
-                        "{}: closed, because unread replies use up the memory; it has {} bytes", this, memory.unsent());
-                close();
-            } else if (memory.isDraining()) {
+            if (memory.isDraining()) {
                 onProgress.run();
             }
         }
@@ -424,6 +408,11 @@ final class ServerConnection implements RespConnection {
             throw new IllegalStateException("connection " + id + " uses protocol 2, which has no push messages");
         }
         sendBetweenReplies(push);
+    }
+
+    @Override
+    public void willPushResults() {
+        pushesResults = true;
     }
 
     @Override
@@ -493,8 +482,8 @@ final class ServerConnection implements RespConnection {
 
     /** Returns whether the connection is open. Closes it if the client does not read its messages. */
     private boolean mayReceive() {
-        if (closing) {
-            return false;
+        if (closing || pushesResults) {
+            return !closing;
         }
         long unread = memory.unsent() + encoder.bufferedBytes() + replies.messageBytes();
         if (pushLimit.isExceeded(unread, System.nanoTime()) || memory.mustRelieve(unread)) {

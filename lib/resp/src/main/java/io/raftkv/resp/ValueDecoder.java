@@ -2,14 +2,12 @@ package io.raftkv.resp;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.raftkv.ledger.Claim;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,8 +36,7 @@ final class ValueDecoder {
     /** Whether the bytes are those of {@link RespEncoder#toBytes}. */
     private final boolean isExact;
 
-    private @Nullable ReplyRoom room;
-    private BooleanSupplier replyNeedsRoom = () -> false;
+    private @Nullable Room room;
     private boolean waitsForRoom;
     /** Stands for the bulk string of which {@link #skippedBytes} are still to come. */
     private @Nullable RespValue refusal;
@@ -71,10 +68,18 @@ final class ValueDecoder {
         }
     }
 
-    /** Reserves the large bulk strings of all messages, and of the replies that need it. The caller releases the room after each value. */
-    void reserveIn(ReplyRoom newRoom, BooleanSupplier ofNextReply) {
+    /** Decides whether a bulk string may be allocated. */
+    interface Room {
+        /** Reserves the memory, or continues to wait for it. Returns whether the string may be read now. */
+        boolean take(long length, boolean isInMessage);
+
+        /** Returns what stands for the last string that was not taken, or null if it must wait. */
+        @Nullable
+        RespValue refusal();
+    }
+
+    void reserveIn(Room newRoom) {
         room = newRoom;
-        replyNeedsRoom = ofNextReply;
     }
 
     /** Returns whether {@link #next} has left its input unread, and must be called again later. */
@@ -180,25 +185,16 @@ final class ValueDecoder {
         if (size < 0 || size > limits.maxBulkBytes()) {
             throw new ProtocolError("invalid bulk length " + size);
         }
-        if (size < ReplyRoom.LEAST_BYTES || reserve(size)) {
+        waitsForRoom = false;
+        if (room == null || room.take(size, !open.isEmpty() && open.getLast().type == '>')) {
             bulk.begin((int) size);
             bulkType = type;
+        } else {
+            refusal = room.refusal();
+            waitsForRoom = refusal == null;
+            skippedBytes = waitsForRoom ? 0 : size + "\r\n".length();
         }
         return null;
-    }
-
-    private boolean reserve(long size) {
-        boolean isMessage = !open.isEmpty() && open.getLast().type == '>';
-        if (room == null || !(isMessage || replyNeedsRoom.getAsBoolean())) {
-            return true;
-        }
-        Claim.Outcome outcome = room.take(size);
-        waitsForRoom = outcome == Claim.Outcome.WAITING;
-        if (outcome == Claim.Outcome.REFUSED) {
-            refusal = room.refusal(size);
-            skippedBytes = size + "\r\n".length();
-        }
-        return outcome == Claim.Outcome.GRANTED;
     }
 
     private @Nullable RespValue skipBulk(ByteBuf in) {

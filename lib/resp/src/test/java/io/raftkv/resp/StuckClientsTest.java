@@ -103,8 +103,8 @@ class StuckClientsTest {
     }
 
     @Test
-    void unreadResultsOfWritesTakeAtMostHalfOfTheDirectMemory() {
-        byte[] result = new byte[(int) (ledger.heapBytes() / 5)];
+    void tooManyUnreadResultsDisconnectTheClientThatHasWaitedLongest() {
+        byte[] result = new byte[(int) (ledger.heapBytes() / 8)];
         for (int i = 0; i < 3; i++) {
             new Client("later\r\n").clientReads = false;
         }
@@ -114,7 +114,24 @@ class StuckClientsTest {
             client.channel.runPendingTasks();
         }
 
-        assertThat(clients).map(client -> client.channel.isOpen()).containsExactly(true, true, false);
+        settle();
+        assertThat(clients).map(client -> client.channel.isOpen()).containsExactly(false, true, true);
+    }
+
+    @Test
+    void aFullBudgetDisconnectsSubscribersAndNoReceiverOfResults() {
+        new Client("ping\r\n");
+        new Client("ping\r\n").connection.willPushResults();
+
+        for (Client client : clients) {
+            client.clientReads = false;
+            for (int i = 0; i < 4; i++) {
+                client.connection.message(RespValue.push("result", RespValue.bulk(new byte[LARGE_BYTES])));
+                settle();
+            }
+        }
+
+        assertThat(clients).map(client -> client.channel.isOpen()).containsExactly(false, true);
     }
 
     @Test
