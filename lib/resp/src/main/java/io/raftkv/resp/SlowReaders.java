@@ -3,6 +3,7 @@ package io.raftkv.resp;
 import io.netty.channel.Channel;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,7 +42,7 @@ final class SlowReaders {
         totalBytes += now - before;
         while (totalBytes > maxBytes) {
             Channel slowest = unread.keySet().iterator().next();
-            long freed = unread.remove(slowest);
+            long freed = Objects.requireNonNull(unread.remove(slowest));
             totalBytes -= freed;
             LOG.warn(
                     "closed the connection from {}, because unread replies use up the memory; it had {} bytes",

@@ -44,11 +44,14 @@ enum User {
     ACROSS_SHARDS(AcrossShards::addTo, "data proposals transactions clients held-requests"),
     /** Joins the users of every {@link #FEED_PERIOD}th seed. */
     FEED(FeedReaders::addTo, "feed blocked-clients clients plain-clients"),
+    /** Joins the users of every {@link #RESULTS_PERIOD}th seed. */
+    LARGE_RESULTS(Writers::largeResults, "results data long-writes"),
     /** Only for nodes. */
     SLOTS(Operators::slots, "coordinator");
 
     private static final int ACROSS_PERIOD = 5;
     private static final int FEED_PERIOD = 3;
+    private static final int RESULTS_PERIOD = 7;
 
     private final Consumer<Load> work;
     private final String accounts;
@@ -78,7 +81,7 @@ enum User {
     static Set<User> of(int seed, boolean onNodes) {
         SplittableRandom random = new SplittableRandom(seed);
         List<User> rest = new ArrayList<>(List.of(values()));
-        rest.removeAll(List.of(ACROSS_SHARDS, FEED, SLOTS));
+        rest.removeAll(List.of(ACROSS_SHARDS, FEED, LARGE_RESULTS, SLOTS));
         Set<User> users = EnumSet.of(
                 rest.get(seed % rest.size()),
                 List.of(PIPELINES, PIPELINES, TINY_VALUES, LARGE_WRITES).get(random.nextInt(4)));
@@ -94,6 +97,9 @@ enum User {
         }
         if (seed % FEED_PERIOD == 1) {
             users.add(FEED);
+        }
+        if (seed % RESULTS_PERIOD == RESULTS_PERIOD - 1) {
+            users.add(LARGE_RESULTS);
         }
         if (onNodes) {
             users.add(SLOTS);

@@ -165,6 +165,17 @@ final class Writers {
         });
     }
 
+    static void largeResults(Load load) {
+        String script = "redis.call('del', KEYS[1]) return string.rep('x', ARGV[1])";
+        load.repeat(16, random -> {
+            Place place = load.place(random);
+            // The sessions of a full server keep few results for the time after an election.
+            try (Connection connection = load.open(place).tolerate("REPLYDROPPED")) {
+                connection.call("EVAL", script, 1, place.key("result"), random.nextInt(3 << 20));
+            }
+        });
+    }
+
     static void manyScripts(Load load) {
         String body = "local n = 0 " + "n = n + #ARGV ".repeat(500);
         load.repeat(2, random -> {
