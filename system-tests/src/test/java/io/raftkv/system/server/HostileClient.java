@@ -116,6 +116,8 @@ final class HostileClient {
     }
 
     private List<byte[]> subcommands(String command) throws Exception {
+        // The last request may have closed the connection behind its reply. This one lets the client notice that.
+        clients.tryAsk(server, "PING");
         RespValue help = clients.ask(server, command, "HELP");
         if (!(help instanceof RespValue.Array lines)) {
             return List.of();
