@@ -335,16 +335,12 @@ public final class ServerMemory {
      * So does the used part of reservations, because a long write may have got its allowance before they were made.
      */
     public long bytesUntilClosing() {
-        return unusedBytes() + collectorBytes() / 3;
+        return unusedBytes() + ledger.collectorBytes() / 3;
     }
 
     /** Returns the room for further log entries. Without a backup, it exceeds {@link #bytesUntilClosing}, so a {@code DEL} reaches each open replica. */
     public long bytesForEntries() {
-        return unusedBytes() - backups.usedBytes() + collectorBytes() / 2;
-    }
-
-    private long collectorBytes() {
-        return heapBytes() - ledger.capacity();
+        return unusedBytes() - backups.usedBytes() + ledger.collectorBytes() / 2;
     }
 
     private long unusedBytes() {

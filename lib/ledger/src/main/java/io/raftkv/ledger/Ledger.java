@@ -102,6 +102,11 @@ public final class Ledger {
         return capacity;
     }
 
+    /** Returns the rest of the heap. */
+    public long collectorBytes() {
+        return heapBytes - capacity;
+    }
+
     /** Leaves less room for the collector if the operator wants so many bytes for data: half of the rest. */
     public void fit(long dataBytes) {
         capacity = heapBytes - Math.min(heapBytes / COLLECTOR_PART, Math.max(0, heapBytes - dataBytes) / 2);

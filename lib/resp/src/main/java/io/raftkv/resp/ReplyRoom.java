@@ -7,7 +7,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reserves the heap for the large bulk strings that one {@link RespClient} receives.
+ * Reserves heap before a {@link RespClient} reads a large bulk string.
  *
  * <p>Threads: the connection's loop.
  */
@@ -43,7 +43,7 @@ final class ReplyRoom implements ValueDecoder.Room {
         Ledger ledger = account.ledger();
         Claim.Outcome outcome = Claim.Outcome.GRANTED;
         synchronized (account) { // Other loops must not take the same room.
-            if (bytes <= ledger.freeBytes() + (ledger.heapBytes() - ledger.capacity()) / COLLECTOR_PART) {
+            if (bytes <= ledger.freeBytes() + ledger.collectorBytes() / COLLECTOR_PART) {
                 claim.cancel();
                 account.add(bytes);
             } else {
