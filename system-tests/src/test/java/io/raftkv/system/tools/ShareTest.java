@@ -118,7 +118,8 @@ class ShareTest {
     void lackOfRoomRefusesItOrLetsItGoBack() throws IOException {
         String before = plain.call("CONFIG GET maxmemory").asList().get(1).asText();
         IntStream.range(0, 6).forEach(i -> addLarge("large" + i));
-        Runnable shrink = () -> plain.call("CONFIG SET maxmemory 4mb");
+        // Below the present data: copies that arrive together are all admitted while there is any room.
+        Runnable shrink = () -> plain.call("CONFIG SET maxmemory 2mb");
         try {
             Run late = servers.ctl("database share 1", Map.of(FROZEN, shrink));
             Run early = servers.ctl("database share 1");
