@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -23,8 +24,10 @@ class LargeResultsIT {
     private static final String SCRIPT = "return redis.call('lrange', KEYS[1], 0, -1)";
     private static final List<Integer> DATABASES = List.of(Place.CLUSTER, 0, 1);
     private static final int PUSHES = 50;
+    private static final int JOB_BYTES = 8_000_000;
 
     private final AtomicInteger replies = new AtomicInteger();
+    private final AtomicInteger refusals = new AtomicInteger();
 
     @ParameterizedTest
     @CsvSource({"memory, 1000000, 7", "rocksdb, 1000000, 7", "memory, 1000, 13000", "rocksdb, 1000, 13000"})
@@ -63,8 +66,15 @@ class LargeResultsIT {
     }
 
     @ParameterizedTest
-    @CsvSource({"memory, 150, 5", "memory, 150, 30", "memory, 6, 600", "rocksdb, 150, 30", "rocksdb, 6, 400"})
-    void aBurstOfResultsEndsNoServer(String engine, int clients, int items, @TempDir Path folder) throws Exception {
+    @CsvSource({
+        "memory, 150, 5, 150",
+        "memory, 150, 30, 75",
+        "memory, 6, 600, 0",
+        "rocksdb, 150, 30, 75",
+        "rocksdb, 6, 400, 1"
+    })
+    void aBurstOfResultsEndsNoServer(String engine, int clients, int items, int leastReplies, @TempDir Path folder)
+            throws Exception {
         String script = "local s, t = string.rep('x', 1e5), {} for i = 1, ARGV[1] do t[i] = s end"
                 + " redis.call('pexpire', KEYS[1], 1e6) return t";
         try (Cluster cluster =
@@ -82,7 +92,7 @@ class LargeResultsIT {
                         RespValue reply = connection.call("EVAL", script, 1, place.key("0"), items);
                         assertThat(reply.isError() || reply.asList().size() == items)
                                 .isTrue();
-                        replies.incrementAndGet();
+                        (reply.isError() ? refusals : replies).incrementAndGet();
                     }
                 });
             }
@@ -91,8 +101,51 @@ class LargeResultsIT {
             load.stop();
 
             cluster.assertNeverOutOfMemory();
-            assertThat(replies).hasValue(clients);
+            assertThat(replies).hasValue(clients - refusals.get());
+            assertThat(replies).hasValueGreaterThanOrEqualTo(leastReplies);
             cluster.awaitShards();
+        }
+    }
+
+    @Test
+    void workersTakeEachOfTheLargestJobsFromFullServers(@TempDir Path folder) throws Exception {
+        int jobs = 9;
+        try (Cluster cluster =
+                        new Cluster(new Setup(256, 256, "memory", "noeviction", 4, "spread", 2, "", false), folder);
+                Load load = new Load(cluster, new SplittableRandom(1))) {
+            cluster.start();
+            Place data = new Place(load.focus(), 0, "");
+            for (int i = 0; i < jobs; i++) {
+                cluster.run(data, "RPUSH", data.key(""), Writers.value(JOB_BYTES));
+            }
+            try (Connection filler = data.connect()) {
+                RespValue reply;
+                do {
+                    reply = filler.call("RPUSH", "rest", Writers.value(200_000));
+                } while (!reply.isError());
+                assertThat(reply.errorMessage()).startsWith("OOM");
+            }
+            for (int i = 0; i < jobs; i++) {
+                Place place = new Place(cluster.group().get(i % cluster.group().size()), 0, "");
+                load.operate(random -> takeJob(place));
+            }
+
+            load.start();
+            load.stop();
+
+            cluster.assertNeverOutOfMemory();
+            assertThat(replies).hasValue(jobs);
+        }
+    }
+
+    private void takeJob(Place place) throws IOException {
+        try (Connection worker = place.connect()) {
+            RespValue job = await("a job")
+                    .until(
+                            () -> worker.call("EVAL", "return redis.call('lpop', KEYS[1])", 1, place.key("")),
+                            reply -> !reply.isError());
+            assertThat(((RespValue.Bulk) job).bytes().length).isEqualTo(JOB_BYTES);
+            replies.incrementAndGet();
         }
     }
 

@@ -59,6 +59,9 @@ sealed class Execution permits EarlyExecution, PartExecution {
     /** Further encoded copies: one for the session on disk, and one for the server of the client. */
     private static final int LATER_COPIES = 2;
 
+    /** So much of one later copy does not count. Otherwise no script could take the largest value from a small, full server. */
+    private static final long UNCOUNTED_BYTES = 8 << 20;
+
     final CommandLog log;
     final Engine engine;
     private final EntryInfo entry;
@@ -254,7 +257,8 @@ sealed class Execution permits EarlyExecution, PartExecution {
     private RespValue held(RespValue result) {
         if (log.writes.meter().peakBytes() > WriteAttempts.QUICK_BYTES && Feature.KEPT_RESULTS.isIn(level)) {
             long encoded = ReplySize.encoded(result);
-            log.writes.meter().holdResult(ReplySize.of(result) + encoded, LATER_COPIES * encoded);
+            long later = LATER_COPIES * encoded - Math.min(encoded, UNCOUNTED_BYTES);
+            log.writes.meter().holdResult(ReplySize.of(result) + encoded, later);
         }
         return result;
     }
