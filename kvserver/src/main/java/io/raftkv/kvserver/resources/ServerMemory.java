@@ -174,7 +174,7 @@ public final class ServerMemory {
                 most.maxSessions(),
                 most.maxResults(),
                 most.maxResultBytes(),
-                Math.min(most.maxTotalBytes(), Math.max(leastResultBytes(), ledger.lastingFreeBytes() / 2)));
+                Math.max(leastResultBytes(), Math.min(most.maxTotalBytes(), ledger.lastingFreeBytes() / 2)));
     }
 
     /** Returns the largest size of the heap. */
