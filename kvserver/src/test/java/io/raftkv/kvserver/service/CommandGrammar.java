@@ -144,7 +144,9 @@ final class CommandGrammar {
             args.set(at, junk.get(0));
         } else if (mistake == 3) {
             String old = new String(args.get(at), StandardCharsets.ISO_8859_1);
-            args.set(at, bytes(random.nextBoolean() ? old + "s" : old.replaceFirst("(?s).$", "")));
+            // Without its blank, "1 " would be a small number.
+            boolean isLonger = random.nextBoolean() || old.equals("1 ");
+            args.set(at, bytes(isLonger ? old + "s" : old.replaceFirst("(?s).$", "")));
         } else {
             int other = 1 + random.nextInt(args.size() - 1);
             if (!isSmallNumber(args.get(at)) && !isSmallNumber(args.get(other))) {

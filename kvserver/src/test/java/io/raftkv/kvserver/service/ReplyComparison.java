@@ -9,6 +9,8 @@ import java.util.stream.Stream;
 /** Compares two replies to one command, by the marks of its line in the grammar and by the list of allowed differences. */
 final class ReplyComparison {
     private static final long FIRST_TIME_MS = 1_000_000_000_000L;
+    /** A score that Redis writes in two ways, depending on how it stores the sorted set. */
+    private static final Pattern LONG_SCORE = Pattern.compile("-?(\\d{17,}|\\d+\\.\\d*[1-9]|[\\d.]+e[-+]\\d+)");
 
     /** Patterns for the last commands and for both replies, in the form in which they are printed. */
     private record Allowed(Pattern commands, Pattern redis, Pattern raftkv) {}
@@ -70,10 +72,39 @@ final class ReplyComparison {
         } else if (form.is("page")
                 && redis.items().size() == 2
                 && raftkv.items().size() == 2) {
-            return redis.items().get(0).equals(raftkv.items().get(0))
-                    && haveSameItems(redis.items().get(1), raftkv.items().get(1), form.is("pairs"));
+            return areEqualPages(form, redis, raftkv);
         }
         return (form.is("unordered") || form.is("pairs")) && haveSameItems(redis, raftkv, form.is("pairs"));
+    }
+
+    /** The servers scan in different orders. So a page that is not the last one of Redis may be any part of the whole. */
+    private static boolean areEqualPages(CommandGrammar.Form form, RawReply redis, RawReply raftkv) {
+        if (!isLastPage(raftkv)) {
+            return !isLastPage(redis);
+        }
+        List<String> expected = rowsOfPage(form, redis);
+        List<String> actual = rowsOfPage(form, raftkv);
+        return redis.items().get(1).type() == raftkv.items().get(1).type()
+                && (isLastPage(redis) ? actual.equals(expected) : actual.containsAll(expected));
+    }
+
+    private static boolean isLastPage(RawReply page) {
+        return page.items().get(0).equals(bulk("0"));
+    }
+
+    private static List<String> rowsOfPage(CommandGrammar.Form form, RawReply page) {
+        List<RawReply> items = new ArrayList<>(page.items().get(1).items());
+        for (int i = 1; form.is("scores") && i < items.size(); i += 2) {
+            RawReply score = items.get(i);
+            if (score.type() == '$' && LONG_SCORE.matcher(score.text()).matches()) {
+                items.set(i, bulk(Double.valueOf(score.text()).toString()));
+            }
+        }
+        return sorted(new RawReply('*', "", false, items), form.is("pairs")).toList();
+    }
+
+    private static RawReply bulk(String text) {
+        return new RawReply('$', text, false, List.of());
     }
 
     /** Compares everything but times, and but the numbers at the indexes {@code ignored} in each row. */

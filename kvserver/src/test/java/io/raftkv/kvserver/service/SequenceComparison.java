@@ -32,8 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>The commands are generated from {@code redis-commands.txt}. Differences that are allowed stand in {@code redis-differences.txt}.
  *
- * <p>System properties: {@code redis.seed=N} repeats one sequence, {@code redis.seconds=N} runs new sequences for this time, {@code
- * redis.only=REGEX} selects commands by name.
+ * <p>System properties: {@code redis.seed=N} repeats one sequence, {@code redis.sequences=N} runs the seeds up to N, {@code redis.seconds=N}
+ * searches with new seeds for this time, {@code redis.only=REGEX} selects commands by name.
  */
 @Tag("full")
 abstract class SequenceComparison {
@@ -136,7 +136,9 @@ abstract class SequenceComparison {
             seed++;
         } while (repeated == null
                 && found.size() < MAX_DIFFERENCES
-                && (seconds == null ? seed <= sequences() : System.nanoTime() < end));
+                && (seconds == null
+                        ? seed <= Integer.getInteger("redis.sequences", sequences())
+                        : System.nanoTime() < end));
         report(seed - first, seconds != null);
         if (!found.isEmpty()) {
             throw new AssertionError(found.size() + " differences\n\n" + String.join("\n", found.values()));
@@ -289,13 +291,21 @@ abstract class SequenceComparison {
         return differences;
     }
 
-    /** Returns the commands of a transaction up to an index. A first line shows whether a later command loads a script. */
+    /** Returns the commands of a transaction up to an index. First lines show whether later commands load a script, or write. */
     private static List<Generated> upTo(List<Generated> queued, int last) {
         List<Generated> commands = new ArrayList<>(queued.subList(0, last + 1));
         if (queued.stream().skip(last + 1).anyMatch(later -> later.toString().matches("(?is)SCRIPT LOAD .*"))) {
             commands.add(0, plain("LATER", "SCRIPT", "LOAD"));
         }
+        if (queued.stream().skip(last + 1).anyMatch(SequenceComparison::mayWrite)) {
+            commands.add(0, plain("LATER", "WRITE"));
+        }
         return commands;
+    }
+
+    private static boolean mayWrite(Generated command) {
+        CommandSpec spec = KvCommands.find(command.form().name());
+        return spec == null || !spec.flags().contains("readonly");
     }
 
     private void compare(
@@ -316,10 +326,9 @@ abstract class SequenceComparison {
     /** Returns whether the servers may have different values after the last difference. */
     private boolean mayDiverge(List<Difference> differences) {
         Difference last = differences.get(differences.size() - 1);
-        CommandSpec spec = KvCommands.find(last.command.form().name());
         boolean isQueued =
                 last.redis.text().equals("QUEUED") || last.raftkv.text().equals("QUEUED");
-        return !isAllowed(last) || isQueued || spec == null || !spec.flags().contains("readonly");
+        return !isAllowed(last) || isQueued || mayWrite(last.command);
     }
 
     private String describe(Connections pair, long seed, List<Generated> sequence, Difference difference)
