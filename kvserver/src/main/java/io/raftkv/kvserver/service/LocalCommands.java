@@ -130,10 +130,21 @@ final class LocalCommands {
         }
         Local local = left.next();
         rows.command(reply.connection(), local.args(), receiver(result -> {
-            bytes += result.heapBytes();
-            results.put(local.place(), bytes > reply.connection().maxReplyBytes() ? TOO_LARGE : result);
+            results.put(local.place(), kept(result));
             run(left, then);
         }));
+    }
+
+    /** Reserves the memory for a result. Returns an error in its place if there is none. */
+    private RespValue kept(RespValue result) {
+        long size = result.heapBytes();
+        if (size <= TOO_LARGE.heapBytes()) {
+            return result;
+        } else if (bytes + size > reply.connection().maxReplyBytes() || !reply.reserveNow(bytes + size)) {
+            return TOO_LARGE;
+        }
+        bytes += size;
+        return result;
     }
 
     /** Returns a reply that continues in a task of its own: a handler may reply from any thread, or before it has ended. */

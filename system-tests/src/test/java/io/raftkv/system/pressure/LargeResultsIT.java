@@ -138,6 +138,37 @@ class LargeResultsIT {
         }
     }
 
+    @Test
+    void resultsOfCommandsOnTheServerEndNoServer(@TempDir Path folder) throws Exception {
+        int clients = 50;
+        int commands = 150;
+        try (Cluster cluster =
+                        new Cluster(new Setup(128, 128, "memory", "noeviction", 4, "spread", 2, "", false), folder);
+                Load load = new Load(cluster, new SplittableRandom(1))) {
+            cluster.start();
+            for (int i = 0; i < clients; i++) {
+                load.operate(random -> {
+                    try (Connection connection = new Place(load.focus(), 0, "").connect()) {
+                        connection.tolerate("ERR .* replies of this transaction");
+                        connection.require("CLIENT", "SETNAME", "n".repeat(500));
+                        connection.require("MULTI");
+                        for (int j = 0; j < commands; j++) {
+                            connection.require("CLIENT", "LIST");
+                        }
+                        assertThat(connection.require("EXEC").asList().size()).isEqualTo(commands);
+                        replies.incrementAndGet();
+                    }
+                });
+            }
+
+            load.start();
+            load.stop();
+
+            cluster.assertNeverOutOfMemory();
+            assertThat(replies).hasValue(clients);
+        }
+    }
+
     private void takeJob(Place place) throws IOException {
         try (Connection worker = place.connect()) {
             RespValue job = await("a job")
