@@ -367,12 +367,20 @@ public final class ShardService {
 
     private void recall(Request request) {
         refusal = "the results of earlier writes use up the memory";
-        takeBack(request, null);
+        BlockingCall call = request.task.blocking();
+        if (call == null
+                || closed
+                || failed
+                || !leader.isSelf()
+                || hasResult(request)
+                || !blocked.postpone(request, call)) {
+            takeBack(request, null);
+        }
     }
 
     private void metStop(Request request) {
         if (request.task.blocking() != null) {
-            blocked.executed(request.call(), false);
+            blocked.notExecuted(request.call());
         }
         stopped.add(request);
     }
@@ -394,7 +402,7 @@ public final class ShardService {
     /** See {@link LockWaits.Shard#takeBack}. */
     private void takeBack(Request request, @Nullable RespValue error) {
         if (request.task.blocking() != null) {
-            blocked.executed(request.task.blocking(), false);
+            blocked.notExecuted(request.call());
         }
         if (error == null) {
             hold(request);
@@ -536,7 +544,7 @@ public final class ShardService {
     private void refused(Request request, RaftException failure) {
         writes.refused(request);
         if (request.task.blocking() != null) {
-            blocked.executed(request.task.blocking(), false);
+            blocked.notExecuted(request.call());
         }
         if (failure instanceof RaftException.NotLeader notLeader) {
             if (!leader.redirect(request, notLeader.leader())) {

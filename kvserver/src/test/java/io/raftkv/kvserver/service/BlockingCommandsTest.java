@@ -82,6 +82,24 @@ class BlockingCommandsTest {
         assertThat(call("LRANGE l 0 -1")).isEqualTo(RespValue.array(RespValue.bulk("20")));
     }
 
+    @Test
+    void largeElementsKeepTheOrderOfArrival() throws Exception {
+        String rest = "x".repeat(60_000);
+        List<CompletableFuture<RespValue>> clients = new ArrayList<>();
+        for (int i = 0; i < 20; i++) {
+            call("RPUSH {l}source " + i + rest);
+            clients.add(block("BLPOP l 0"));
+        }
+        server.memory.limitWrites(Long.MAX_VALUE, 512 << 10); // Each result recalls the pops behind it.
+
+        assertThat(call("RENAME {l}source l")).isEqualTo(RespValue.ok());
+
+        for (int i = 0; i < 20; i++) {
+            assertThat(get(clients.get(i)).asList().get(1).asText().replace("x", ""))
+                    .isEqualTo(Integer.toString(i));
+        }
+    }
+
     /** The second client could take both elements, the first one only one of them. */
     @Test
     void theOrderOfArrivalCountsForAllKeysThatChangeTogether() throws Exception {

@@ -35,6 +35,7 @@ public final class BlockedRequests implements CommandLog.Observer {
     private static final long MAX_TIMEOUT_MS = TimeUnit.DAYS.toMillis(36_500);
 
     private static final long LEAST_ALARM_MS = 10;
+    private static final long PAUSE_MS = 2;
     /** Changes of a stream that are frequent, and have nothing for other consumers. */
     private static final Set<String> BY_CONSUMERS = Set.of("xack", "xackdel", "xautoclaim", "xclaim", "xreadgroup");
 
@@ -46,6 +47,8 @@ public final class BlockedRequests implements CommandLog.Observer {
     private final List<KeyLine> changed = new ArrayList<>();
     /** The number of changes of keys for which requests wait. */
     private long changes;
+
+    private boolean isPaused;
 
     private final AtomicInteger size = new AtomicInteger();
 
@@ -226,6 +229,32 @@ public final class BlockedRequests implements CommandLog.Observer {
         }
     }
 
+    /** Notes that a request was not executed after all. So it may try again without a change of its keys. */
+    public void notExecuted(BlockingCall call) {
+        executed(call, false);
+        call.triedAtChange = -1;
+    }
+
+    /**
+     * Puts a request that was not executed back into its line, and lets the lines pause for a moment.
+     *
+     * @return false if the request has not come from a line, or cannot wait there any longer
+     */
+    public boolean postpone(Request request, BlockingCall call) {
+        if (call.takesFrom == null) {
+            return false;
+        }
+        if (!isPaused) {
+            isPaused = true;
+            group.loop().schedule(TimeUnit.MILLISECONDS.toNanos(PAUSE_MS), () -> {
+                isPaused = false;
+                serve();
+            });
+        }
+        notExecuted(call);
+        return add(request, call);
+    }
+
     private void countProposed(BlockingCall call, int more) {
         for (DatabaseKey key : call.keys()) {
             KeyLine line = Objects.requireNonNull(lines.get(key), "the line of a proposed request was dropped");
@@ -246,6 +275,9 @@ public final class BlockedRequests implements CommandLog.Observer {
     }
 
     private void serve() {
+        if (isPaused) {
+            return;
+        }
         List<KeyLine> lookedAt = List.copyOf(changed);
         changed.clear();
         List<Request> ready = new ArrayList<>();
