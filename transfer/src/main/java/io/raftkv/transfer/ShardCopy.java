@@ -40,6 +40,9 @@ public record ShardCopy(
     /** A server has few open backups, and keeps those of a killed program for a minute. */
     private static final Duration TURN = Duration.ofSeconds(90);
 
+    /** How often all servers are asked while one replies TRYAGAIN, as during an election. */
+    private static final int ROUNDS = 10;
+
     /**
      * What was copied.
      *
@@ -75,9 +78,11 @@ public record ShardCopy(
     Facts read(int partBytes, Visitor visitor, Listener listener) throws IOException {
         Throwable last = new IOException("it has no servers");
         Poll poll = new Poll(Duration.ofSeconds(1), TURN);
-        boolean waitsForTurn;
+        int rounds = 0;
+        boolean triesAgain;
         do {
-            waitsForTurn = false;
+            triesAgain = false;
+            rounds++;
             ShardRouting routing = cluster.routing();
             for (HostPort server : ClusterServers.serversOf(routing, shard)) {
                 visitor.mark();
@@ -87,10 +92,13 @@ public record ShardCopy(
                 } catch (ServerFailure e) {
                     visitor.withdraw();
                     last = Objects.requireNonNull(e.getCause());
-                    waitsForTurn |= String.valueOf(last.getMessage()).endsWith(" open backups");
+                    triesAgain |= last instanceof ServerLink.ErrorReply reply
+                            && reply.code().equals("TRYAGAIN")
+                            && (rounds < ROUNDS
+                                    || String.valueOf(last.getMessage()).endsWith(" open backups"));
                 }
             }
-        } while (waitsForTurn && poll.next());
+        } while (triesAgain && poll.next());
         throw new IOException(
                 "shard " + shard + " could not be read from any of its servers; the last failure: " + last.getMessage(),
                 last);
