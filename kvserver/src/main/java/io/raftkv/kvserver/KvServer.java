@@ -411,6 +411,13 @@ public final class KvServer implements AutoCloseable {
         return table.state().servers().size() == 1;
     }
 
+    /** Returns whether the last state of the coordinator has this server at its present address. */
+    @Internal
+    public boolean isKnownByItsAddress() {
+        return Long.valueOf(id())
+                .equals(table.state().servers().get(table.self().toString()));
+    }
+
     /** Returns whether this server has a replica of a shard. */
     @Internal
     public boolean hasReplicas() {

@@ -42,6 +42,8 @@ final class RunningNode implements KvServer.InNode, AutoCloseable {
     private static final int REQUEST_MS = 2_000;
     /** The shards may have a majority while the coordinator has none. */
     private static final Duration COORDINATOR_PATIENCE = Duration.ofSeconds(3);
+    /** Until the shard map has the new address of a single node, tools find no server. */
+    private static final Duration ADDRESS_PATIENCE = Duration.ofSeconds(30);
 
     private final NodePlan plan;
     private final NodeFolder folder;
@@ -178,6 +180,9 @@ final class RunningNode implements KvServer.InNode, AutoCloseable {
             boolean isUrgent = lines.isUrgent();
             long begin = System.nanoTime();
             lines.send(server, client, () -> isUrgent || System.nanoTime() - begin < COORDINATOR_PATIENCE.toNanos());
+            if (plan.founding().isAlone()) {
+                await(() -> server.isKnownByItsAddress() || System.nanoTime() - begin > ADDRESS_PATIENCE.toNanos());
+            }
         } else {
             await(server::hasReplicas); // An import refuses a cluster without a group.
         }
