@@ -20,6 +20,7 @@ import org.jgroups.JChannel;
 import org.jgroups.Message;
 import org.jgroups.Receiver;
 import org.jgroups.View;
+import org.jgroups.protocols.UNICAST3;
 import org.jgroups.util.MessageBatch;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -223,6 +224,8 @@ public final class NodeChannel implements AutoCloseable {
         private final long node;
         private final AtomicLong unansweredBytes = new AtomicLong();
         private final SendQueue queue;
+        /** Whether JGroups may keep frames. Only the thread of the queue uses it. */
+        private boolean hasKeptFrames;
 
         Outlet(long node) {
             this.node = node;
@@ -238,8 +241,17 @@ public final class NodeChannel implements AutoCloseable {
         private void send(ByteBuffer frame) {
             if (!isSilent()) {
                 unansweredBytes.addAndGet(MESSAGE_BYTES + frame.remaining());
+                hasKeptFrames = true;
                 sendNow(address(), frame);
-            } else if (frame.remaining() <= SHORT_BYTES) {
+                return;
+            }
+            if (hasKeptFrames) { // A frozen peer stays in the view for seconds, and gets far more than the window.
+                hasKeptFrames = false;
+                channel.getProtocolStack()
+                        .<UNICAST3>findProtocol(UNICAST3.class)
+                        .removeSendConnection(address());
+            }
+            if (frame.remaining() <= SHORT_BYTES) {
                 sendNow(address(), frame, SILENT_FLAGS);
             }
         }
