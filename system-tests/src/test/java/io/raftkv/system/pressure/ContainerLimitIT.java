@@ -40,7 +40,9 @@ class ContainerLimitIT {
     /** For the kernel, and for the pages of files that the node needs all the time. */
     private static final int SPARE_MIB = 8;
 
-    private static final int SLOW_READERS = 50;
+    /** The unread output of 50 just fits into the memory for clients within 2 GiB. */
+    private static final int SLOW_READERS = 64;
+
     private static final int BATCH = 50;
     private static final byte[] VALUE = new byte[8_000];
 
