@@ -87,7 +87,16 @@ final class AcrossClient {
     }
 
     private void send(String command, String marker, int place, Runnable done) {
-        connection.send(command, single(new Call(id, List.of(command), Map.of(), marker, place), done));
+        send(connection, new Call(id, List.of(command), Map.of(), marker, place), done);
+    }
+
+    private void send(SimulatedConnection used, Call call, Runnable done) {
+        used.send(call.commands().get(0), single(call, () -> {
+            if (used.isLost()) {
+                history.lostConnection(call);
+            }
+            done.run();
+        }));
     }
 
     private Consumer<RespValue> single(Call call, Runnable done) {
@@ -122,7 +131,7 @@ final class AcrossClient {
                 if (same.isLost()) {
                     then.run();
                 } else {
-                    same.send(command, single(call, then));
+                    send(same, call, then);
                 }
             });
         }

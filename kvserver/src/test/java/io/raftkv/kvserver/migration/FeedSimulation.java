@@ -14,6 +14,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 
 /**
  * An {@link AcrossSimulation} with readers of the change feed. The first reader has all changes. They must rebuild the final state, and agree
@@ -77,13 +78,16 @@ final class FeedSimulation {
             }
         }
         Map<String, String> stored = new TreeMap<>();
-        cluster.server(1).replicas.values().forEach(replica -> replica.thread().ask(() -> {
-            View keys = replica.shard().engine().readAll(0, Long.MIN_VALUE);
-            List<Key> found = new ArrayList<>();
-            keys.scan(0, Position.END, Integer.MAX_VALUE, found::add);
-            found.forEach(key -> stored.put(key.toString(), new String(keys.get(key), StandardCharsets.UTF_8)));
-            return null;
-        }));
+        IntStream.range(0, cluster.coordinator.state().map().shards())
+                .boxed()
+                .flatMap(shard -> cluster.replicas(shard).stream())
+                .forEach(replica -> replica.thread().ask(() -> {
+                    View keys = replica.shard().engine().readAll(0, Long.MIN_VALUE);
+                    List<Key> found = new ArrayList<>();
+                    keys.scan(0, Position.END, Integer.MAX_VALUE, found::add);
+                    found.forEach(key -> stored.put(key.toString(), new String(keys.get(key), StandardCharsets.UTF_8)));
+                    return null;
+                }));
         if (!rebuilt.equals(stored)) {
             throw world.failure("the feed has rebuilt " + rebuilt + ", but the shards have " + stored);
         }

@@ -6,8 +6,10 @@ import io.raftkv.raft.sim.checks.LinearizabilityChecker;
 import io.raftkv.raft.sim.world.SimWorld;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -38,6 +40,8 @@ class KeyspaceHistory implements Model<KeyspaceHistory.Call> {
     private final SimWorld world;
     private final boolean ordersByKey;
     private final List<Operation<Call>> operations = new ArrayList<>();
+    /** A write on a lost connection may take effect after later calls of its client. */
+    private final Set<Call> late = new HashSet<>();
 
     /** @param ordersByKey whether only the commands of each key keep their order in a pipeline */
     KeyspaceHistory(SimWorld world, boolean ordersByKey) {
@@ -79,6 +83,19 @@ class KeyspaceHistory implements Model<KeyspaceHistory.Call> {
                 .toList();
     }
 
+    void lostConnection(Call call) {
+        late.add(call);
+    }
+
+    /** Returns whether a reply has the value of this SET. The search would be too long if all other calls could be late too. */
+    private boolean isShown(Call call) {
+        String[] words = call.commands.get(0).split(" ", -1);
+        return words[0].equals("SET")
+                && operations.stream()
+                        .anyMatch(one -> List.of(one.result().toString().split("[\\[\\], ]"))
+                                .contains(words[2]));
+    }
+
     /** Drops a call that was never executed. */
     void drop(String marker) {
         operations.removeIf(one -> marker.equals(one.input().marker));
@@ -91,6 +108,7 @@ class KeyspaceHistory implements Model<KeyspaceHistory.Call> {
     void check() {
         operations.removeIf(
                 one -> !one.isKnown() && one.input().commands.stream().allMatch(text -> text.matches("M?GET .*")));
+        late.removeIf(call -> !isShown(call));
         LinearizabilityChecker.check(operations, this).ifPresent(violation -> {
             throw world.failure("strict serializability: " + violation);
         });
@@ -128,7 +146,7 @@ class KeyspaceHistory implements Model<KeyspaceHistory.Call> {
         }
         Stream<String> keys = Stream.of(call.commands.get(0).split(" ")).filter(AcrossClient.KEYS::contains);
         return (ordersByKey ? keys : Stream.of(""))
-                .map(key -> call.client + key)
+                .map(key -> (late.contains(call) ? "lost " : "") + call.client + key)
                 .toList();
     }
 

@@ -5,7 +5,9 @@ import io.raftkv.raft.sim.Model;
 import io.raftkv.raft.sim.Operation;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
@@ -35,6 +37,9 @@ final class BlockingWorkload extends SimulatedWorkload<BlockingWorkload.Call> im
     private static final int MAX_WAIT_MS = 1_500;
 
     private static final AtomicLong WAITS = new AtomicLong();
+
+    /** The element behind each one, as far as LRANGE has shown it. The checker need not try other orders of their pushes. */
+    private final Map<String, String> successors = new HashMap<>();
 
     /** Returns the number of commands in all runs that got an element after some time. */
     static long waits() {
@@ -90,6 +95,8 @@ final class BlockingWorkload extends SimulatedWorkload<BlockingWorkload.Call> im
 
     @Override
     public List<Operation<Call>> relevant(List<Operation<Call>> ofOneKey) {
+        successors.clear();
+        ofOneKey.forEach(this::noteSuccessors);
         Set<String> shown = ofOneKey.stream()
                 .map(Operation::result)
                 .flatMap(result -> result instanceof SimulatedShard.Executed executed
@@ -99,6 +106,16 @@ final class BlockingWorkload extends SimulatedWorkload<BlockingWorkload.Call> im
         return ofOneKey.stream()
                 .map(operation -> operation.isKnown() ? withText(operation) : simplified(operation, shown))
                 .toList();
+    }
+
+    private void noteSuccessors(Operation<Call> operation) {
+        if (operation.input().words().get(0).equals("lrange")
+                && operation.result() instanceof SimulatedShard.Executed executed) {
+            List<String> elements = executed.reply().asList(RespValue::asText);
+            for (int i = 1; i < elements.size(); i++) {
+                successors.put(elements.get(i - 1), elements.get(i));
+            }
+        }
     }
 
     /**
@@ -148,6 +165,10 @@ final class BlockingWorkload extends SimulatedWorkload<BlockingWorkload.Call> im
         List<Object> after = new ArrayList<>(before);
         String name = words.get(0);
         if (name.equals("rpush")) {
+            String due = before.isEmpty() ? null : successors.get(before.get(before.size() - 1));
+            if (due != null && !due.equals(words.get(2))) {
+                return new Step(before, "impossible");
+            }
             after.addAll(words.subList(2, words.size()));
             return new Step(after, String.valueOf(after.size()));
         } else if (name.equals("lrange")) {

@@ -36,6 +36,8 @@ public final class LinearizabilityChecker<I> {
     private final BitSet linearized = new BitSet();
     private final Set<Visited> visited = new HashSet<>();
     private int knownLeft;
+    /** The latest return for which the search has found no place. */
+    private Node obstacle;
 
     private LinearizabilityChecker(Model<I> model, List<Operation<I>> operations) {
         this.model = model;
@@ -53,8 +55,10 @@ public final class LinearizabilityChecker<I> {
         }
         for (Map.Entry<String, List<Operation<I>>> key : byKey.entrySet()) {
             List<Operation<I>> relevant = model.relevant(key.getValue());
-            if (!new LinearizabilityChecker<>(model, relevant).search()) {
-                return Optional.of(describe(key.getKey(), key.getValue()));
+            LinearizabilityChecker<I> checker = new LinearizabilityChecker<>(model, relevant);
+            if (!checker.search()) {
+                return Optional.of("no order of these operations on " + key.getKey() + " explains their results:"
+                        + lines(key.getValue()) + "\nthe search ends at " + relevant.get(checker.obstacle.operation));
             }
         }
         return Optional.empty();
@@ -79,6 +83,7 @@ public final class LinearizabilityChecker<I> {
             }
             // An operation has returned and has no place in the order yet. It must precede all later operations,
             // so the search backtracks.
+            noteObstacle();
             Choice last = back(path);
             if (last == null) {
                 return false;
@@ -113,6 +118,16 @@ public final class LinearizabilityChecker<I> {
         return node != null && node.isCall() ? node : null;
     }
 
+    private void noteObstacle() {
+        Node node = head.next;
+        while (node.isCall()) {
+            node = node.next;
+        }
+        if (obstacle == null || node.time > obstacle.time) {
+            obstacle = node;
+        }
+    }
+
     /** Reverts the last choice. A step without an effect on the state was no choice, because it fits anywhere. */
     private Choice back(Deque<Choice> path) {
         while (!path.isEmpty()) {
@@ -142,7 +157,8 @@ public final class LinearizabilityChecker<I> {
         BitSet set = (BitSet) linearized.clone();
         set.set(node.operation);
         if (visited.size() > MAX_STATES) {
-            throw new SimFailure("a history of " + operations.size() + " operations is too hard to check");
+            throw new SimFailure(
+                    "a history of " + operations.size() + " operations is too hard to check:" + lines(operations));
         }
         return visited.add(new Visited(set, state));
     }
@@ -192,8 +208,8 @@ public final class LinearizabilityChecker<I> {
         return head;
     }
 
-    private static <I> String describe(String key, List<Operation<I>> operations) {
-        StringBuilder text = new StringBuilder("no order of these operations on " + key + " explains their results:");
+    private static <I> String lines(List<Operation<I>> operations) {
+        StringBuilder text = new StringBuilder();
         operations.stream()
                 .sorted(Comparator.comparingLong(operation -> operation.called()))
                 .forEach(operation -> text.append("\n  ").append(operation));
