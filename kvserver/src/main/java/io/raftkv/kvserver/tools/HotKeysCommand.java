@@ -14,6 +14,7 @@ import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -44,7 +45,12 @@ final class HotKeysCommand {
         if (count < 1) {
             throw new CommandException("ERR count should be greater than 0");
         }
-        Map<DatabaseKey, Double> rates = statistics.hotKeys();
+        Map<DatabaseKey, Double> rates = new HashMap<>();
+        // Some samples may be from before their database was shared.
+        statistics
+                .hotKeys()
+                .forEach((key, rate) ->
+                        rates.merge(new DatabaseKey(table.storedIn(key.database()), key.key()), rate, Double::sum));
         rates.keySet().removeIf(key -> !isShown(key, isForAll, connection.isAtSecondPort()));
         reply.send(RespValue.array(rates.entrySet().stream()
                 .sorted(Comparator.comparingDouble(row -> -row.getValue()))
