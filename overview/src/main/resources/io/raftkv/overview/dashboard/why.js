@@ -17,7 +17,7 @@ export function Why({ shard, shards, servers }) {
       .catch(() => ['The coordinator node does not reply.'])
       .then(text => current && setLines(text));
     return () => { current = false; };
-  }, [shard.number, shard.state, source?.state]);
+  }, [shard.number, shard.group, shard.state, source?.state]);
   const groups = [...new Set(servers.map(server => server.group))].filter(group => group && group !== shard.group);
   const followers = Object.entries(shard.replicas).filter(([, { role, silent }]) => role === 'voter' && !silent);
   return html`

@@ -80,6 +80,9 @@ class DashboardTest {
             browser.awaitText("The change has begun.");
             assertThat(client.query().gids().get(0)).isEqualTo(3 - gid);
             browser.click("Close");
+            // The event of the closing comes later, and would end the next dialog.
+            await().until(() ->
+                    browser.evaluate("document.querySelector('dialog')").equals("null"));
             browser.awaitText("2 shards: all serving");
             browser.click("Split");
             browser.awaitText("hash slots to a new shard in group " + (3 - gid));
