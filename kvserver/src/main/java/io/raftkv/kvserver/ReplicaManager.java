@@ -393,7 +393,7 @@ final class ReplicaManager implements ShardOpener {
             return;
         }
         table.remove(shard);
-        shard.close();
+        shard.closeToDrop();
         CompletionStage<@Nullable Void> dropped =
                 node().dropGroup(groupId).thenRun(shard::dropData).thenCompose(nothing -> states.delete(groupId));
         dropped.whenComplete((nothing, failure) -> {

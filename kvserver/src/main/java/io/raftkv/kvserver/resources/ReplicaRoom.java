@@ -41,6 +41,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
     private long feedBytes;
 
     private int readers;
+    private boolean isReferenced;
     /** The size of the engine when it was dropped. */
     private long droppedBytes;
     /** How long commands have waited for the present readers. */
@@ -202,8 +203,14 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
         count(0, 0, 0);
     }
 
+    /** States whether the replica still refers to its engine after {@link #close}. That keeps the memory, as a reader does. */
+    public synchronized void setReferenced(boolean next) {
+        isReferenced = next && (isReferenced || !isClosed);
+        countDropped();
+    }
+
     private void countDropped() {
-        dropped.set(readers == 0 ? 0 : droppedBytes);
+        dropped.set(readers > 0 || isReferenced ? droppedBytes : 0);
     }
 
     /** Like {@link #dropEngine}, and returns all other memory. */

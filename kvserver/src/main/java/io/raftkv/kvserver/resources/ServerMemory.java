@@ -65,7 +65,7 @@ public final class ServerMemory {
     final Account freeSlots;
     /** The pages that only frozen states hold, and the free slots that a compaction can return. */
     final Account oldPages;
-    /** The states of closed or replaced replicas, while a snapshot, a backup or a long read still reads them. */
+    /** The states of closed or replaced replicas, while the replica, a snapshot, a backup or a long read still refers to them. */
     final Account droppedStates;
     /** What a long write has outside the engine, such as the values of a script. */
     final Account longWrites;
@@ -332,10 +332,13 @@ public final class ServerMemory {
 
     /**
      * Returns by how much the replicas can grow before one is closed. Caches count, because entries that are not applied cannot be dropped.
-     * So does the used part of reservations, because a long write may have got its allowance before they were made.
+     * So does the used part of reservations, because a long write may have got its allowance before they were made. A dropped state
+     * leaves soon, so it gives a little more room: otherwise all growing replicas would be closed with the first one.
      */
     public long bytesUntilClosing() {
-        return unusedBytes() + ledger.collectorBytes() / 3;
+        return unusedBytes()
+                + ledger.collectorBytes() / 3
+                + Math.min(droppedStates.usedBytes(), ledger.collectorBytes() / 8);
     }
 
     /** Returns the room for further log entries. Without a backup, it exceeds {@link #bytesUntilClosing}, so a {@code DEL} reaches each open replica. */

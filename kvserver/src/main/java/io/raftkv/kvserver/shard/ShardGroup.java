@@ -572,6 +572,12 @@ public final class ShardGroup {
         });
     }
 
+    /** Like {@link #close}, if {@link #dropData} follows. */
+    public void closeToDrop() {
+        state.willDropData();
+        close();
+    }
+
     /** Frees the heap of a replica whose Raft group was closed, although requests and timers may still refer to it. Threads: any. */
     public void dropData() {
         execute(state::dropData);

@@ -322,7 +322,7 @@ final class SimulatedServer implements ShardGroup.Listener {
         reachIf(hasLocks(shard), MoveEvent.REPLICA_LEAVES_WITH_LOCK);
         replicas.remove(shard.shard());
         table.remove(shard);
-        shard.close();
+        shard.closeToDrop();
         node.dropGroup(shard.group().id())
                 .whenComplete((nothing, failure) -> loop.execute(() -> {
                     if (failure != null) {

@@ -162,6 +162,11 @@ public final class ShardStateMachine implements StateMachine {
         }
     }
 
+    /** Lets the data count until {@link #dropData}, which must follow. Others would fill a room that is not free yet. Threads: any. */
+    public void willDropData() {
+        room.setReferenced(true);
+    }
+
     /** Drops the data in the heap, because the replica has stopped. No command follows. */
     public void dropData() {
         if (neededBytes == 0) { // Raft also closes a replica whose next entry does not fit.
@@ -172,6 +177,7 @@ public final class ShardStateMachine implements StateMachine {
             engine = new PageEngine();
             log.clear();
         }
+        room.setReferenced(false);
     }
 
     @Override
@@ -289,6 +295,7 @@ public final class ShardStateMachine implements StateMachine {
             RespValue result = log.apply(entry, command, engine);
             return longWrites == null ? result : longWrites.keep(result);
         } catch (NoRoomException e) {
+            willDropData();
             throw doesNotFit(e);
         } finally {
             if (isLarge) {
@@ -372,6 +379,7 @@ public final class ShardStateMachine implements StateMachine {
         return () -> {
             commands.run();
             room.close();
+            room.setReferenced(false);
             room = next;
             countedRest = 0;
             countedFeed = 0;

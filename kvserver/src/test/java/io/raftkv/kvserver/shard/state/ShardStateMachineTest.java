@@ -1,0 +1,74 @@
+package io.raftkv.kvserver.shard.state;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftkv.kvserver.apply.CommandEncoder;
+import io.raftkv.kvserver.apply.DataCommands;
+import io.raftkv.kvserver.apply.Ownership;
+import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.resources.ServerMemory;
+import io.raftkv.protocol.FeatureLevel;
+import io.raftkv.raft.Bytes;
+import io.raftkv.raft.EntryInfo;
+import io.raftkv.raft.StateDoesNotFit;
+import io.raftkv.raft.session.SessionCommand;
+import org.junit.jupiter.api.Test;
+
+/** Two replicas in a heap of 32 MiB. The loop of the first one drops its data late, while the second one grows. */
+class ShardStateMachineTest {
+    private static final Limits LIMITS = new Limits(1024, 1 << 16);
+    private static final Command SET = DataCommands.all().stream()
+            .filter(command -> command.spec().name().equals("set"))
+            .findFirst()
+            .orElseThrow();
+
+    private final ServerMemory memory = new ServerMemory(22 << 20, 32 << 20);
+    private final long emptyBytes = memory.ledger().usedBytes();
+    private final ShardStateMachine first = new ShardStateMachine(null, Ownership.ALL, memory);
+    private final ShardStateMachine second = new ShardStateMachine(null, Ownership.ALL, memory);
+    private long index;
+
+    @Test
+    void aStateThatDoesNotFitKeepsItsRoomUntilItIsDropped() throws CommandException {
+        fill(first);
+        write(second, 10); // It is not closed with the first one.
+
+        bothStayWithinTheHeap();
+    }
+
+    @Test
+    void aStateThatHasMovedAwayKeepsItsRoomUntilItIsDropped() throws CommandException {
+        write(first, 2_000);
+        first.willDropData();
+        first.willClose();
+
+        bothStayWithinTheHeap();
+    }
+
+    private void bothStayWithinTheHeap() {
+        fill(second);
+        assertThat(emptyBytes + first.engine().heapBytes() + second.engine().heapBytes())
+                .isLessThan(memory.heapBytes());
+
+        first.dropData();
+        second.dropData();
+        first.willDropData(); // A closed replica may move away.
+        assertThat(memory.ledger().usedBytes()).isEqualTo(emptyBytes);
+    }
+
+    private void fill(ShardStateMachine state) {
+        assertThatThrownBy(() -> write(state, 10_000)).isInstanceOf(StateDoesNotFit.class);
+    }
+
+    private void write(ShardStateMachine state, int keys) throws CommandException {
+        for (int i = 0; i < keys; i++) {
+            byte[][] args = {"SET".getBytes(UTF_8), ("k" + ++index).getBytes(UTF_8), new byte[8_000]};
+            Bytes write = CommandEncoder.encode(SET, FeatureLevel.NEWEST, args, LIMITS);
+            state.apply(new EntryInfo(index, 0, 0), write.slice(SessionCommand.payloadAt(write), write.length()));
+        }
+    }
+}
