@@ -6,6 +6,7 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.SingleThreadIoEventLoop;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -44,12 +45,15 @@ final class ReportingLoops extends MultiThreadIoEventLoopGroup {
         };
     }
 
-    private static Runnable reporting(Runnable task) {
+    private Runnable reporting(Runnable task) {
         return () -> {
             try {
                 task.run();
             } catch (RuntimeException | Error e) {
-                LOG.error("a timer has failed", e);
+                // A last timer may pass a task to a loop that has already ended.
+                if (!(e instanceof RejectedExecutionException && isShuttingDown())) {
+                    LOG.error("a timer has failed", e);
+                }
             }
         };
     }

@@ -24,6 +24,7 @@ import java.net.SocketAddress;
 import java.nio.channels.NotYetConnectedException;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -150,6 +151,11 @@ class SocketIoTest {
                     1,
                     TimeUnit.MILLISECONDS);
             assertThat(runs.await(30, TimeUnit.SECONDS)).isTrue();
+            Runnable duringShutdown = () -> {
+                loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+                throw new RejectedExecutionException("not worth a line");
+            };
+            loops.schedule(duringShutdown, 0, TimeUnit.MILLISECONDS).sync();
         } finally {
             loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).sync();
             logger.detachAppender(log);
