@@ -37,8 +37,11 @@ public record ShardCopy(
 
     private static final byte[] END = {(byte) 0xff};
 
+    /** Between two rounds over all servers. Rounds are counted, not time, because a copy may fail after hours. */
+    private static final Duration PAUSE = Duration.ofSeconds(1);
+
     /** A server has few open backups, and keeps those of a killed program for a minute. */
-    private static final Duration TURN = Duration.ofSeconds(90);
+    private static final int OCCUPIED_ROUNDS = 90;
 
     /** How often all servers are asked while one replies TRYAGAIN, as during an election. */
     private static final int ROUNDS = 10;
@@ -77,12 +80,11 @@ public record ShardCopy(
     /** As the method before, with another length of the parts of large values. */
     Facts read(int partBytes, Visitor visitor, Listener listener) throws IOException {
         Throwable last = new IOException("it has no servers");
-        Poll poll = new Poll(Duration.ofSeconds(1), TURN);
         int rounds = 0;
-        boolean triesAgain;
-        do {
-            triesAgain = false;
-            rounds++;
+        int occupiedRounds = 0;
+        while (true) {
+            boolean triesAgain = false;
+            boolean isOccupied = false;
             ShardRouting routing = cluster.routing();
             for (HostPort server : ClusterServers.serversOf(routing, shard)) {
                 visitor.mark();
@@ -92,13 +94,18 @@ public record ShardCopy(
                 } catch (ServerFailure e) {
                     visitor.withdraw();
                     last = Objects.requireNonNull(e.getCause());
-                    triesAgain |= last instanceof ServerLink.ErrorReply reply
-                            && reply.code().equals("TRYAGAIN")
-                            && (rounds < ROUNDS
-                                    || String.valueOf(last.getMessage()).endsWith(" open backups"));
+                    if (last instanceof ServerLink.ErrorReply reply
+                            && reply.code().equals("TRYAGAIN")) {
+                        triesAgain = true;
+                        isOccupied |= String.valueOf(last.getMessage()).endsWith(" open backups");
+                    }
                 }
             }
-        } while (triesAgain && poll.next());
+            if (!triesAgain || (isOccupied ? ++occupiedRounds >= OCCUPIED_ROUNDS : ++rounds >= ROUNDS)) {
+                break;
+            }
+            Poll.pauseIo(PAUSE);
+        }
         throw new IOException(
                 "shard " + shard + " could not be read from any of its servers; the last failure: " + last.getMessage(),
                 last);
