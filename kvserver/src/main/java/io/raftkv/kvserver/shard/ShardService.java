@@ -379,10 +379,14 @@ public final class ShardService {
     }
 
     private void metStop(Request request) {
+        notExecuted(request);
+        stopped.add(request);
+    }
+
+    private void notExecuted(Request request) {
         if (request.task.blocking() != null) {
             blocked.notExecuted(request.call());
         }
-        stopped.add(request);
     }
 
     private void proposalEnded(Request request) {
@@ -401,9 +405,7 @@ public final class ShardService {
 
     /** See {@link LockWaits.Shard#takeBack}. */
     private void takeBack(Request request, @Nullable RespValue error) {
-        if (request.task.blocking() != null) {
-            blocked.notExecuted(request.call());
-        }
+        notExecuted(request);
         if (error == null) {
             hold(request);
         } else {
@@ -462,9 +464,8 @@ public final class ShardService {
             return true;
         } else if (!departures.isRefusal(request, result)) {
             return false;
-        } else if (request.task.blocking() != null) {
-            blocked.executed(request.call(), false);
         }
+        notExecuted(request);
         departures.add(request, result);
         return true;
     }
@@ -543,9 +544,7 @@ public final class ShardService {
     /** Redirects, holds or fails a request that the Raft group did not execute. */
     private void refused(Request request, RaftException failure) {
         writes.refused(request);
-        if (request.task.blocking() != null) {
-            blocked.notExecuted(request.call());
-        }
+        notExecuted(request);
         if (failure instanceof RaftException.NotLeader notLeader) {
             if (!leader.redirect(request, notLeader.leader())) {
                 hold(request);
