@@ -7,9 +7,11 @@ package io.raftkv.lua;
  */
 public final class LuaScript {
     final Prototype prototype;
+    private final long heapBytes;
 
     private LuaScript(Prototype prototype) {
         this.prototype = prototype;
+        this.heapBytes = prototype.heapBytes();
     }
 
     /**
@@ -22,6 +24,11 @@ public final class LuaScript {
         Prototype prototype = Parser.parse(text, chunk);
         share(prototype);
         return new LuaScript(prototype);
+    }
+
+    /** Returns the approximate memory of the compiled code. */
+    public long heapBytes() {
+        return heapBytes;
     }
 
     private static void share(Prototype prototype) {

@@ -30,6 +30,10 @@ record Prototype(
         List<LocalScope> locals) {
 
     private static final int MAX_NAME = 60;
+    /** This record, and the headers of its arrays and lists. */
+    private static final int OWN_BYTES = 176;
+    /** A small object, and the reference to it. */
+    private static final int OBJECT_BYTES = 24;
 
     /**
      * A function inside this one.
@@ -41,6 +45,25 @@ record Prototype(
 
     /** A variable and the instructions, from inclusive, to exclusive, during which a register contains it. */
     record LocalScope(LuaString name, int register, int from, int to) {}
+
+    /** Returns the approximate memory of this function, with those inside it. */
+    long heapBytes() {
+        long bytes = OWN_BYTES + (long) Long.BYTES * code.length + (long) Integer.BYTES * lines.length;
+        for (Object constant : constants) {
+            bytes += constant instanceof LuaString string ? heapBytes(string) : OBJECT_BYTES;
+        }
+        for (LocalScope local : locals) {
+            bytes += OBJECT_BYTES + heapBytes(local.name);
+        }
+        for (Inner inner : functions) {
+            bytes += inner.prototype.heapBytes() + (long) OBJECT_BYTES * inner.upvalues.length;
+        }
+        return bytes;
+    }
+
+    private static long heapBytes(LuaString string) {
+        return 2L * OBJECT_BYTES + string.bytes.length;
+    }
 
     /** Returns the name of a chunk as error messages show it: "=name" and "@name" without the sign, a text shortened. */
     static String shortName(String chunk) {

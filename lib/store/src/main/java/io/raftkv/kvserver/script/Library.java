@@ -112,6 +112,10 @@ public final class Library {
         return weight;
     }
 
+    long heapBytes() {
+        return weight + script.heapBytes();
+    }
+
     LuaScript script() {
         return script;
     }

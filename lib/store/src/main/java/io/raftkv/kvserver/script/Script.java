@@ -74,6 +74,11 @@ public final class Script {
         return text;
     }
 
+    /** Returns the memory of the text and of the compiled code. */
+    long heapBytes() {
+        return text.length + (compiled == null ? 0 : compiled.script.heapBytes());
+    }
+
     /** @throws ScriptException if the text is no valid script */
     Compiled compile() throws ScriptException {
         if (compiled == null) {

@@ -35,7 +35,7 @@ public final class Scripts {
     private static final long MAX_STORED_BYTES = 16 << 20;
 
     private static final long HEAP_PER_BYTE = 3;
-    private static final long HEAP_PER_SCRIPT = 800;
+    private static final long HEAP_PER_SCRIPT = 300;
 
     /** By digest, in the order in which they were loaded. */
     private final Map<String, Script> loaded = new LinkedHashMap<>();
@@ -51,6 +51,8 @@ public final class Scripts {
     private long storedBytes;
     private long executedBytes;
     private long compiledBytes;
+    /** The memory of all texts and of their compiled code. */
+    private long codeHeapBytes;
 
     /** The script that was found last. To compare its text is quicker than to compute a digest. */
     private @Nullable Script last;
@@ -90,6 +92,7 @@ public final class Scripts {
     private void addExecuted(Script script) {
         executed.put(script.digest(), script);
         executedBytes += script.text().length;
+        codeHeapBytes += script.heapBytes();
         while (executed.size() > MAX_EXECUTED || executedBytes > MAX_EXECUTED_BYTES) {
             removeExecuted(executed.keySet().iterator().next());
         }
@@ -110,11 +113,8 @@ public final class Scripts {
     /** Takes back what {@link #execute} has changed since {@link #save}. */
     public void undo() {
         if (saved != null) {
-            executed.clear();
-            executed.putAll(saved);
-            executedBytes = executed.values().stream()
-                    .mapToLong(script -> script.text().length)
-                    .sum();
+            List.copyOf(executed.keySet()).forEach(this::removeExecuted);
+            saved.values().forEach(this::addExecuted);
             saved = null;
         }
     }
@@ -126,7 +126,10 @@ public final class Scripts {
 
     private void removeExecuted(String digest) {
         Script removed = executed.remove(digest);
-        executedBytes -= removed == null ? 0 : removed.text().length;
+        if (removed != null) {
+            executedBytes -= removed.text().length;
+            codeHeapBytes -= removed.heapBytes();
+        }
     }
 
     /** Stores a script until {@link #flush}. Returns its digest. */
@@ -136,6 +139,7 @@ public final class Scripts {
             script.compile();
             reserve(text.length);
             loaded.put(script.digest(), script);
+            codeHeapBytes += script.heapBytes();
             removeExecuted(script.digest());
         }
         return script.digest();
@@ -155,6 +159,8 @@ public final class Scripts {
         loaded.clear();
         executed.clear();
         executedBytes = 0;
+        codeHeapBytes =
+                libraries.values().stream().mapToLong(Library::heapBytes).sum();
         saved = null;
         last = null;
     }
@@ -228,6 +234,7 @@ public final class Scripts {
 
     private void add(Library library) {
         libraries.put(library.name(), library);
+        codeHeapBytes += library.heapBytes();
         for (Library.Function function : library.functions()) {
             libraryOf.put(function.name(), library);
             spellings
@@ -239,6 +246,7 @@ public final class Scripts {
     private void remove(@Nullable Library library) {
         if (library != null) {
             libraries.remove(library.name());
+            codeHeapBytes -= library.heapBytes();
             for (Library.Function function : library.functions()) {
                 libraryOf.remove(function.name());
                 spellings.computeIfPresent(
@@ -285,7 +293,10 @@ public final class Scripts {
 
     /** Deletes all function libraries. */
     public void flushLibraries() {
-        libraries.values().forEach(library -> storedBytes -= library.weight());
+        for (Library library : libraries.values()) {
+            storedBytes -= library.weight();
+            codeHeapBytes -= library.heapBytes();
+        }
         libraries.clear();
         libraryOf.clear();
         spellings.clear();
@@ -314,10 +325,10 @@ public final class Scripts {
 
     /** Returns the approximate memory of the scripts and their compiled forms. */
     public long heapBytes() {
-        return heapBytes(bytes(), size());
+        return codeHeapBytes + HEAP_PER_SCRIPT * size();
     }
 
-    /** Returns the same for so many scripts, whose texts have so many bytes. */
+    /** Returns the usual memory of so many scripts, whose texts have so many bytes. */
     public static long heapBytes(long textBytes, int count) {
         return HEAP_PER_BYTE * textBytes + HEAP_PER_SCRIPT * count;
     }

@@ -3,6 +3,7 @@ package io.raftkv.kvserver.script;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftkv.protocol.FeatureLevel;
 import java.lang.ref.WeakReference;
 import org.junit.jupiter.api.Test;
 
@@ -19,6 +20,27 @@ class ScriptsTest {
         System.gc();
 
         assertThat(first.refersTo(null)).as("no account has this script").isTrue();
+    }
+
+    @Test
+    void theMemoryFollowsTheCompiledCode() throws ScriptException {
+        scripts.load(("return '" + "x".repeat(100_000) + "'").getBytes(UTF_8));
+        long ofText = scripts.heapBytes();
+        assertThat(ofText).isBetween(200_000L, 202_000L);
+
+        execute("return {" + "1,".repeat(50_000) + "}");
+        assertThat(scripts.heapBytes() - ofText).isBetween(700_000L, 750_000L);
+        scripts.undo();
+        assertThat(scripts.heapBytes()).isEqualTo(ofText);
+
+        byte[] library = "#!lua name=a\nredis.register_function('f', function() end)".getBytes(UTF_8);
+        scripts.loadLibrary(library, false, FeatureLevel.NEWEST);
+        long ofLibrary = scripts.heapBytes() - ofText;
+        scripts.loadLibrary(library, true, FeatureLevel.NEWEST);
+        scripts.flush();
+        assertThat(scripts.heapBytes()).isPositive().isEqualTo(ofLibrary);
+        scripts.flushLibraries();
+        assertThat(scripts.heapBytes()).isZero();
     }
 
     private WeakReference<Script> execute(String text) throws ScriptException {
