@@ -27,6 +27,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
     private final Tab freeSlots;
     private final Tab oldPages;
     private final Tab rest;
+    private final Tab oldRest;
     private final Tab longWrite;
     private final Tab growth;
     private final Tab command;
@@ -42,7 +43,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
 
     private int readers;
     private boolean isReferenced;
-    /** The size of the engine when it was dropped. */
+    /** The size of the state when it was dropped. */
     private long droppedBytes;
     /** How long commands have waited for the present readers. */
     private long waitedNanos;
@@ -58,6 +59,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
         this.freeSlots = memory.freeSlots.tab();
         this.oldPages = memory.oldPages.tab();
         this.rest = memory.data.tab();
+        this.oldRest = memory.oldPages.tab();
         this.longWrite = memory.longWrites.tab();
         this.growth = memory.longWrites.tab();
         this.command = memory.longWrites.tab();
@@ -89,8 +91,9 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
         return data.bytes() + feed.bytes() + growth.bytes();
     }
 
-    /** States the size of what the replica keeps outside its engine, such as sessions and scripts. */
-    public synchronized void countRest(long bytes) {
+    /** States the size of what the replica keeps outside its engine, such as sessions and scripts, and of what a frozen state adds to that. */
+    public synchronized void countRest(long bytes, long frozenBytes) {
+        oldRest.set(isClosed ? 0 : frozenBytes);
         rest.set(isClosed ? 0 : bytes);
     }
 
@@ -216,9 +219,10 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
     /** Like {@link #dropEngine}, and returns all other memory. */
     @Override
     public synchronized void close() {
+        droppedBytes += rest.bytes() + oldRest.bytes();
         dropEngine();
         base.set(0);
-        rest.set(0);
+        countRest(0, 0);
         longWrite.set(0);
         command.set(0);
         arguments.set(0);

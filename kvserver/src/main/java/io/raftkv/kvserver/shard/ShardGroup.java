@@ -125,7 +125,8 @@ public final class ShardGroup {
         this.eviction = new KeyEviction(group, state, memory);
         this.service = new ShardService(group, state, sessions, directory, memory, eviction);
         state.countAlso(
-                () -> sessions.heapBytes() + eviction.heapBytes() + absentKeys.heapBytes() + stamps.heapBytes());
+                () -> sessions.heapBytes() + eviction.heapBytes() + absentKeys.heapBytes() + stamps.heapBytes(),
+                sessions::frozenBytes);
         this.feedWaits = new FeedWaits(group.loop(), state.log().feed());
         this.keyExpiry = new KeyExpiry(group, state);
         this.comparison = new ReplicaComparison(group, state);
@@ -188,7 +189,7 @@ public final class ShardGroup {
             endTimers();
             LeaderView before = view;
             service.fail();
-            state.dropData();
+            dropState();
             become(new LeaderView(null, view.term(), false));
             listener.leaderChanged(ShardGroup.this, before);
         }
@@ -580,7 +581,14 @@ public final class ShardGroup {
 
     /** Frees the heap of a replica whose Raft group was closed, although requests and timers may still refer to it. Threads: any. */
     public void dropData() {
-        execute(state::dropData);
+        execute(this::dropState);
+    }
+
+    private void dropState() {
+        state.dropData();
+        if (!state.isOnDisk()) {
+            sessions.clear();
+        }
     }
 
     private void endTimers() {

@@ -58,9 +58,12 @@ public final class ShardStateMachine implements StateMachine {
     private volatile @Nullable ReplicaRoom loadingRoom;
     private volatile boolean isReleased;
     private volatile long neededBytes;
+    private boolean isDropped;
     private LongSupplier besideEngine = () -> 0;
+    private LongSupplier frozenBesideEngine = () -> 0;
     private volatile Runnable onChange = () -> {};
     private long countedRest;
+    private long countedFrozen;
     private long countedFeed;
     private final @Nullable ShardLoop loop;
     /** Null if the data is in memory. */
@@ -120,8 +123,13 @@ public final class ShardStateMachine implements StateMachine {
         return new ReplicaRoom(memory, () -> own != null && own.isAway() && own.inLoop());
     }
 
-    /** Sets the source of the memory that belongs to this state, and that others keep: the sessions, and the table of uses. */
-    public void countAlso(LongSupplier bytes) {
+    /**
+     * Sets the sources of the memory that belongs to this state, and that others keep: the sessions, and the table of uses.
+     *
+     * @param frozenBytes what only a frozen state keeps of it
+     */
+    public void countAlso(LongSupplier bytes, LongSupplier frozenBytes) {
+        frozenBesideEngine = frozenBytes;
         besideEngine = bytes;
     }
 
@@ -136,9 +144,11 @@ public final class ShardStateMachine implements StateMachine {
                 + log.scripts().heapBytes()
                 + log.transactions().heapBytes()
                 + log.feed().historyBytes();
-        if (Math.abs(bytes - countedRest) > grainBytes) {
+        long frozen = frozenBesideEngine.getAsLong();
+        if (Math.abs(bytes - countedRest) + Math.abs(frozen - countedFrozen) > grainBytes) {
             countedRest = bytes;
-            room.countRest(bytes);
+            countedFrozen = frozen;
+            room.countRest(bytes, frozen);
         }
         return bytes;
     }
@@ -177,6 +187,7 @@ public final class ShardStateMachine implements StateMachine {
             engine = new PageEngine();
             log.clear();
         }
+        isDropped = true;
         room.setReferenced(false);
     }
 
@@ -280,12 +291,17 @@ public final class ShardStateMachine implements StateMachine {
         if (stored != null) {
             stored.beginCommand();
         }
+        long restBefore = countedRest;
         countRest(REST_GRAIN_BYTES);
         if (entry.index() != log.lastIndex()) {
             countFeed();
         }
         boolean isLarge = command.length() > RequestHeap.LARGE_BYTES;
         try {
+            if (countedRest
+                    > restBefore) { // A leader with a larger heap may allow more results and scripts than fit here.
+                room.grew();
+            }
             if (isLarge) {
                 room.countCommand((long) COPIES_OF_COMMAND * command.length());
             }
@@ -348,12 +364,16 @@ public final class ShardStateMachine implements StateMachine {
             @Override
             public void close() {
                 frozen.close();
+                countRest(0);
             }
         };
     }
 
     @Override
     public void clear() {
+        if (isDropped) {
+            return;
+        }
         log.clear();
         if (stored != null) {
             try {
@@ -382,6 +402,7 @@ public final class ShardStateMachine implements StateMachine {
             room.setReferenced(false);
             room = next;
             countedRest = 0;
+            countedFrozen = 0;
             countedFeed = 0;
             engine = loaded;
             isLoading = false;

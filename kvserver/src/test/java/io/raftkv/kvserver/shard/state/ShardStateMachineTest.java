@@ -15,10 +15,12 @@ import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.StateDoesNotFit;
+import io.raftkv.raft.StateMachine;
 import io.raftkv.raft.session.SessionCommand;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** Two replicas in a heap of 32 MiB. The loop of the first one drops its data late, while the second one grows. */
+/** Two replicas in a heap of 32 MiB. */
 class ShardStateMachineTest {
     private static final Limits LIMITS = new Limits(1024, 1 << 16);
     private static final Command SET = DataCommands.all().stream()
@@ -49,6 +51,26 @@ class ShardStateMachineTest {
         bothStayWithinTheHeap();
     }
 
+    @Test
+    void theSessionsOfAFrozenStateCountAsOldPages() throws CommandException {
+        AtomicLong frozenBytes = new AtomicLong(5 << 20);
+        first.countAlso(() -> 0, frozenBytes::get);
+        StateMachine.FrozenState frozen = first.freeze();
+        write(first, 1);
+        assertThat(memory.oldPageBytes()).isGreaterThanOrEqualTo(5 << 20);
+
+        frozenBytes.set(0);
+        frozen.close();
+        assertThat(memory.oldPageBytes()).isLessThan(1 << 20);
+    }
+
+    @Test
+    void aReplicaIsClosedIfItsSessionsDoNotFit() {
+        first.countAlso(() -> 30 << 20, () -> 0);
+
+        assertThatThrownBy(() -> apply(first, CommandEncoder.time())).isInstanceOf(StateDoesNotFit.class);
+    }
+
     private void bothStayWithinTheHeap() {
         fill(second);
         assertThat(emptyBytes + first.engine().heapBytes() + second.engine().heapBytes())
@@ -66,9 +88,12 @@ class ShardStateMachineTest {
 
     private void write(ShardStateMachine state, int keys) throws CommandException {
         for (int i = 0; i < keys; i++) {
-            byte[][] args = {"SET".getBytes(UTF_8), ("k" + ++index).getBytes(UTF_8), new byte[8_000]};
-            Bytes write = CommandEncoder.encode(SET, FeatureLevel.NEWEST, args, LIMITS);
-            state.apply(new EntryInfo(index, 0, 0), write.slice(SessionCommand.payloadAt(write), write.length()));
+            byte[][] args = {"SET".getBytes(UTF_8), ("k" + index).getBytes(UTF_8), new byte[8_000]};
+            apply(state, CommandEncoder.encode(SET, FeatureLevel.NEWEST, args, LIMITS));
         }
+    }
+
+    private void apply(ShardStateMachine state, Bytes write) {
+        state.apply(new EntryInfo(++index, 0, 0), write.slice(SessionCommand.payloadAt(write), write.length()));
     }
 }

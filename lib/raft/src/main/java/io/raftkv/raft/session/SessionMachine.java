@@ -106,7 +106,12 @@ public final class SessionMachine implements StateMachine {
 
     /** Returns the approximate heap memory of all sessions, in bytes. Threads: any. */
     public long heapBytes() {
-        return table.totalBytes() + (long) table.size() * SessionRecord.HEAP_BYTES;
+        return table.heapBytes();
+    }
+
+    /** Returns the further memory that a frozen state keeps for sessions that have changed since, in bytes. Threads: any. */
+    public long frozenBytes() {
+        return table.frozenBytes();
     }
 
     /** Returns whether a command of a session was executed, so that a copy of it gets the same result. Threads: as {@link #apply}. */

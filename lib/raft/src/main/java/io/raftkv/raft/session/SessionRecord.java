@@ -24,6 +24,9 @@ final class SessionRecord {
     /** Approximate memory of a session without results, in bytes. */
     static final int HEAP_BYTES = 256;
 
+    /** G1 gives whole regions to an array of more than half a region. This is their size in a small heap, where that matters most. */
+    private static final int REGION_BYTES = 1 << 20;
+
     private static final int SMALLEST_RING = 4;
     private static final int LARGEST_IDLE_RING = 64;
 
@@ -44,6 +47,8 @@ final class SessionRecord {
 
     private int results;
     private long resultBytes;
+    /** What large results take beyond their length. No limit counts it. */
+    private long paddingBytes;
 
     SessionRecord previous = this;
     SessionRecord next = this;
@@ -63,6 +68,7 @@ final class SessionRecord {
         copy.ring = ring.clone();
         copy.results = results;
         copy.resultBytes = resultBytes;
+        copy.paddingBytes = paddingBytes;
         return copy;
     }
 
@@ -73,6 +79,21 @@ final class SessionRecord {
     /** Returns the approximate memory of the unacknowledged results. */
     long resultBytes() {
         return resultBytes;
+    }
+
+    /** Returns the approximate memory of this session. */
+    long heapBytes() {
+        return HEAP_BYTES + resultBytes + paddingBytes;
+    }
+
+    /** @param sign 1 for a result that is added, -1 for one that is removed */
+    private void count(Bytes result, int sign) {
+        long bytes = result.length() + RESULT_OVERHEAD;
+        results += sign;
+        resultBytes += sign * bytes;
+        if (bytes > REGION_BYTES / 2) {
+            paddingBytes += sign * Math.floorMod(-bytes, (long) REGION_BYTES);
+        }
     }
 
     /** Returns the stored result of a command, or null if the command was not executed. */
@@ -95,8 +116,7 @@ final class SessionRecord {
             grow();
         }
         ring[slot(sequence)] = result;
-        results++;
-        resultBytes += result.length() + RESULT_OVERHEAD;
+        count(result, 1);
     }
 
     private void grow() {
@@ -117,8 +137,7 @@ final class SessionRecord {
             Bytes result = ring[slot(acked)];
             if (result != null) {
                 ring[slot(acked)] = null;
-                results--;
-                resultBytes -= result.length() + RESULT_OVERHEAD;
+                count(result, -1);
             }
         }
         ackedBelow = sequence;
@@ -133,7 +152,8 @@ final class SessionRecord {
             Bytes result = ring[i];
             if (result != null && result.length() > SMALL_RESULT) {
                 ring[i] = DROPPED_RESULT;
-                resultBytes += DROPPED_RESULT.length() - result.length();
+                count(result, -1);
+                count(DROPPED_RESULT, 1);
             }
         }
     }

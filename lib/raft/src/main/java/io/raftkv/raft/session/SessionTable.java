@@ -28,6 +28,8 @@ final class SessionTable {
     private long lastId;
     private long lastOrder;
     private long totalBytes;
+    private long heapBytes;
+    private long frozenBytes;
     /** The sessions that have changed since the last {@link #takeChanges}; null if nobody asks. */
     private @Nullable SortedSet<Long> changes;
 
@@ -54,6 +56,21 @@ final class SessionTable {
     /** Returns the approximate memory of all unacknowledged results. */
     long totalBytes() {
         return totalBytes;
+    }
+
+    long heapBytes() {
+        return heapBytes;
+    }
+
+    /** Returns the memory of the records that only a snapshot keeps. */
+    long frozenBytes() {
+        return frozenBytes;
+    }
+
+    /** @param sign -1 before a change of the record, and 1 after it */
+    private void count(SessionRecord record, int sign) {
+        totalBytes += sign * record.resultBytes();
+        heapBytes += sign * record.heapBytes();
     }
 
     /** Returns the log time of the last use of the first session, or {@code Long.MAX_VALUE} if there is none. */
@@ -129,7 +146,7 @@ final class SessionTable {
     void add(SessionRecord record) {
         byId.put(record.id, record);
         linkLast(record);
-        totalBytes += record.resultBytes();
+        count(record, 1);
     }
 
     /** Returns the session for changes and marks it as used now. Returns null if it does not exist. */
@@ -157,6 +174,7 @@ final class SessionTable {
         if (isFrozen && record.generation != generation) {
             SessionRecord copy = record.copy(generation);
             byId.put(copy.id, copy);
+            frozenBytes += record.heapBytes();
             return copy;
         }
         return record;
@@ -170,15 +188,15 @@ final class SessionTable {
     }
 
     void acknowledge(SessionRecord record, long below) {
-        long before = record.resultBytes();
+        count(record, -1);
         record.acknowledge(below);
-        totalBytes += record.resultBytes() - before;
+        count(record, 1);
     }
 
     void store(SessionRecord record, long sequence, Bytes result) {
-        long before = record.resultBytes();
+        count(record, -1);
         record.store(sequence, result);
-        totalBytes += record.resultBytes() - before;
+        count(record, 1);
         dropResults();
     }
 
@@ -193,9 +211,9 @@ final class SessionTable {
             oldest.unlink();
             SessionRecord record = changeable(oldest);
             record.linkBefore(next);
-            totalBytes -= record.resultBytes();
+            count(record, -1);
             record.dropLargeResults();
-            totalBytes += record.resultBytes();
+            count(record, 1);
             lastDropped = record;
             changed(record.id);
         }
@@ -206,7 +224,8 @@ final class SessionTable {
         if (record != null) {
             changed(id);
             unlink(record);
-            totalBytes -= record.resultBytes();
+            count(record, -1);
+            frozenBytes += isFrozen && record.generation != generation ? record.heapBytes() : 0;
         }
     }
 
@@ -235,5 +254,6 @@ final class SessionTable {
 
     void thaw() {
         isFrozen = false;
+        frozenBytes = 0;
     }
 }

@@ -303,6 +303,26 @@ class SessionMachineTest {
     }
 
     @Test
+    void resultsCountUntilTheFrozenStateIsClosed() {
+        long closed = register();
+        long busy = register();
+        run(closed, 1, 1, "400");
+        run(busy, 1, 1, "400");
+        long before = machine.heapBytes();
+        FrozenState frozen = machine.freeze();
+        assertThat(machine.frozenBytes()).isZero();
+
+        apply(SessionCommand.close(closed));
+        run(busy, 2, 2, "a");
+        apply(SessionCommand.close(busy));
+        assertThat(machine.heapBytes()).isZero();
+        assertThat(machine.frozenBytes()).isEqualTo(before).isGreaterThan(800);
+
+        frozen.close();
+        assertThat(machine.frozenBytes()).isZero();
+    }
+
+    @Test
     void anIdleClientAcknowledgesWithoutACommand() {
         long session = register();
         run(session, 1, 1, "600");

@@ -10,6 +10,15 @@ class SessionRecordTest {
     private final SessionRecord record = new SessionRecord(1, Bytes.utf8(""), 0, 0);
 
     @Test
+    void aLargeResultCountsWithWholeRegions() {
+        record.store(1, Bytes.wrap(new byte[1 << 20]));
+        assertThat(record.copy(1).heapBytes()).isEqualTo(SessionRecord.HEAP_BYTES + (2 << 20));
+        record.dropLargeResults();
+        record.acknowledge(2);
+        assertThat(record.heapBytes()).isEqualTo(SessionRecord.HEAP_BYTES);
+    }
+
+    @Test
     void refusesASecondResultOfACommand() {
         record.store(1, Bytes.utf8("one"));
         record.store(2, Bytes.utf8("two"));
