@@ -35,7 +35,7 @@ enum NodeOption {
     APPENDFILENAME("NAME", "Its name. Default: appendonly.aof."),
     ADDRESS(
             "HOST[:PORT]",
-            "Where other nodes and cluster clients reach this node. Default: from peers or join, else 127.0.0.1; the port is 1000 above port."),
+            "Where other nodes and cluster clients reach this node. Default: from peers or join, else 127.0.0.1; the port is 1000 above port, or 7379 if port exceeds 20000."),
     PEERS(
             "HOST[:PORT],...",
             "The nodes of a new cluster, at least three. The first three found it; each other node joins."),
