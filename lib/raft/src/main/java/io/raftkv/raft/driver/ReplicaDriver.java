@@ -382,7 +382,11 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
             failNode(cause);
             return;
         }
-        if (replica.isClosed()) {
+        if (replica.isClosed()
+                && replica.failure() != null) { // The calls that waited behind the first failure fail too.
+            LOG.debug("group {} {}: failed again", groupId, self, cause);
+            return;
+        } else if (replica.isClosed()) {
             LOG.error("group {} {}: failed after it was closed; the failure has no effect", groupId, self, cause);
             return;
         }
