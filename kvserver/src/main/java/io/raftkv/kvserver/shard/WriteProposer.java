@@ -16,6 +16,7 @@ import io.raftkv.raft.Completion;
 import io.raftkv.raft.MemoryState;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.session.SessionMachine;
+import io.raftkv.resp.RequestHeap;
 import io.raftkv.resp.RespValue;
 import org.jspecify.annotations.Nullable;
 
@@ -91,7 +92,7 @@ final class WriteProposer {
             proposeInParts(write, room, completion);
         } else if (request.task.blocking() == null && isSlowed()) {
             return SLOWED;
-        } else if (request.task.blocking() == null && !slow.begin(request)) {
+        } else if (request.task.blocking() == null && (lacksRoomFor(write) || !slow.begin(request))) {
             return LATER; // A blocking command has its place among the others that wait, and takes few steps.
         } else if (takesMemory) {
             group.propose(allowance(room, write).before(write), completion);
@@ -123,6 +124,12 @@ final class WriteProposer {
     /** Returns whether no write would be refused for a lack of memory or disk space. */
     boolean hasRoom() {
         return memory.state() == MemoryState.FREE && !group.lacksMemory() && !group.lacksDiskSpace();
+    }
+
+    /** A long write with an earlier allowance may have taken the room that a large request has reserved. */
+    private boolean lacksRoomFor(Bytes write) {
+        return write.length() > RequestHeap.LARGE_BYTES
+                && memory.bytesUntilClosing() < EXECUTED_COPIES * write.length();
     }
 
     private boolean isSlowed() {
