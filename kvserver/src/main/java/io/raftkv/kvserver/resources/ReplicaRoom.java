@@ -4,6 +4,8 @@ import io.raftkv.kvserver.engine.HeapRoom;
 import io.raftkv.kvserver.engine.NoRoomException;
 import io.raftkv.ledger.Claim;
 import io.raftkv.ledger.Tab;
+import io.raftkv.lua.LuaScript;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
@@ -40,6 +42,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
     private long lastingBytes = Long.MAX_VALUE;
 
     private long feedBytes;
+    private volatile List<LuaScript> sharedCode = List.of();
 
     private int readers;
     private boolean isReferenced;
@@ -87,7 +90,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
         count(engineBytes(), freeSlots.bytes(), oldPages.bytes());
     }
 
-    private long engineBytes() {
+    public synchronized long engineBytes() {
         return data.bytes() + feed.bytes() + growth.bytes();
     }
 
@@ -95,6 +98,17 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
     public synchronized void countRest(long bytes, long frozenBytes) {
         oldRest.set(isClosed ? 0 : frozenBytes);
         rest.set(isClosed ? 0 : bytes);
+    }
+
+    /** States the code that other replicas may have too. Cheap if nothing has changed. */
+    public void countShared(List<LuaScript> code) {
+        if (!code.equals(sharedCode)) {
+            synchronized (this) {
+                List<LuaScript> next = isClosed ? List.of() : code;
+                memory.sharedScripts.replace(sharedCode, next);
+                sharedCode = next;
+            }
+        }
     }
 
     /**
@@ -223,6 +237,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
         dropEngine();
         base.set(0);
         countRest(0, 0);
+        countShared(List.of());
         longWrite.set(0);
         command.set(0);
         arguments.set(0);

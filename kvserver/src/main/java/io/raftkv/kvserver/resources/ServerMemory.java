@@ -8,8 +8,11 @@ import io.raftkv.ledger.Ledger;
 import io.raftkv.raft.MemoryState;
 import io.raftkv.raft.session.SessionLimits;
 import io.raftkv.resp.RequestHeap;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /**
  * The accounts of a KV server in the ledger of its process, and the decisions that follow from them (docs/adr/0033). Lasting memory decides
@@ -59,6 +62,8 @@ public final class ServerMemory {
     /** Keys, sessions and scripts. */
     final Account data;
 
+    final SharedScripts sharedScripts;
+
     /** The records of the change feed. */
     final Account feed;
 
@@ -101,6 +106,9 @@ public final class ServerMemory {
     /** When {@link #reportedState} last found room for all claims and demands. */
     private volatile long satisfiedNanos = System.nanoTime();
 
+    /** See {@link #countAbsent}. */
+    private final Set<LongSupplier> absent = new CopyOnWriteArraySet<>();
+
     private volatile long maxWriteSteps = 1_000_000_000;
     private volatile long maxWriteBytes = Long.MAX_VALUE;
     private volatile long maxBytes;
@@ -118,6 +126,7 @@ public final class ServerMemory {
         base = ledger.open("base", Kind.LASTING, 0);
         base.add(Math.min(BASE_BYTES, heapBytes / 4));
         data = ledger.open("data", Kind.LASTING, 0);
+        sharedScripts = new SharedScripts(data.tab());
         feed = ledger.open("feed", Kind.LASTING, 0);
         freeSlots = ledger.open("free-slots", Kind.LASTING, 0);
         oldPages = ledger.open("old-pages", Kind.PASSING, 0);
@@ -370,8 +379,23 @@ public final class ServerMemory {
     public Allowance allowance(MemoryState state, long addedBytes, long reservedBytes) {
         // A little is always allowed, so that a write can free memory.
         long free = ledger.freeBytes() + reservedBytes;
+        for (LongSupplier replica : absent) {
+            free -= replica.getAsLong();
+        }
         long bytes = Math.max(Math.max(heapBytes() / WORK_PART, reservedBytes), free);
         return Allowance.of(state, maxWriteSteps, Math.min(maxWriteBytes, bytes), addedBytes);
+    }
+
+    /**
+     * Begins or ends to count the data of a replica that is closed or being loaded. The other servers have these data. So a write that took
+     * their room here would close all of its followers.
+     */
+    public void countAbsent(LongSupplier bytes, boolean isAbsent) {
+        if (isAbsent) {
+            absent.add(bytes);
+        } else {
+            absent.remove(bytes);
+        }
     }
 
     /**

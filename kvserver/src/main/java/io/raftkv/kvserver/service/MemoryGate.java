@@ -5,7 +5,9 @@ import io.raftkv.kvserver.pubsub.PubSub;
 import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.Transaction;
+import io.raftkv.kvserver.script.Script;
 import io.raftkv.kvserver.script.Scripts;
+import io.raftkv.kvserver.script.SharedCode;
 import io.raftkv.ledger.Account;
 import io.raftkv.ledger.Claim;
 import io.raftkv.resp.CommandHandler;
@@ -66,7 +68,8 @@ final class MemoryGate implements CommandHandler {
     }
 
     private @Nullable Need needOf(@Nullable Transaction transaction, byte[][] args) {
-        if (transaction == null && KEEPING.get(args[0]) == null) {
+        long toCompile = bytesToCompile(args);
+        if (transaction == null && toCompile == 0 && KEEPING.get(args[0]) == null) {
             return null;
         }
         String name = CommandSpec.lowerCase(args[0]);
@@ -79,7 +82,7 @@ final class MemoryGate implements CommandHandler {
         RequestSize size = RequestSize.of(args);
         if (transaction != null) {
             boolean isQueued = TransactionCommands.isQueued(name) && !transaction.isBroken;
-            return isQueued ? new Need(memory.transactions, size.heapBytes(), false) : null;
+            return isQueued ? new Need(memory.transactions, size.heapBytes() + toCompile, false) : null;
         }
         return switch (name) {
             case "watch" ->
@@ -93,11 +96,25 @@ final class MemoryGate implements CommandHandler {
                 // Each shard stores the text.
                 boolean stores =
                         args.length > 2 && CommandSpec.lowerCase(args[1]).matches("load|restore");
-                long bytes = replicas.getAsInt() * Scripts.heapBytes(size.bytes(), 1);
+                long bytes = replicas.getAsInt() * Scripts.heapBytes(size.bytes(), 1) + toCompile;
                 yield stores ? new Need(memory.heldRequests, bytes, true) : null;
             }
-            default -> null;
+            default -> new Need(memory.heldRequests, toCompile, true);
         };
+    }
+
+    private static long bytesToCompile(byte[][] args) {
+        byte[] last = args[args.length - 1];
+        if (args.length < 3 || Math.max(args[1].length, last.length) <= FREE_BYTES) {
+            return 0;
+        }
+        byte[] text =
+                switch (CommandSpec.lowerCase(args[0])) {
+                    case "eval", "eval_ro" -> args[1];
+                    case "script", "function" -> last;
+                    default -> null;
+                };
+        return text == null || text.length > Script.MAX_BYTES ? 0 : SharedCode.bytesToCompile(text);
     }
 
     private void await(Need need, Claim claim, byte[][] args, Reply reply) {

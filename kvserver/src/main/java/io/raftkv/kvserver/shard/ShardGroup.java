@@ -585,8 +585,7 @@ public final class ShardGroup {
     }
 
     private void dropState() {
-        state.dropData();
-        if (!state.isOnDisk()) {
+        if (state.dropData()) {
             sessions.clear();
         }
     }

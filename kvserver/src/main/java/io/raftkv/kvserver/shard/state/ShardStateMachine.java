@@ -59,11 +59,22 @@ public final class ShardStateMachine implements StateMachine {
     private volatile boolean isReleased;
     private volatile long neededBytes;
     private boolean isDropped;
+    private boolean isLeaving;
+    /** The size of the engine before it was dropped. */
+    private volatile long formerBytes;
+
+    private final LongSupplier absentBytes = () -> {
+        ReplicaRoom loading = loadingRoom;
+        return Math.max(0, formerBytes - (loading == null ? 0 : loading.engineBytes()));
+    };
     private LongSupplier besideEngine = () -> 0;
     private LongSupplier frozenBesideEngine = () -> 0;
     private volatile Runnable onChange = () -> {};
     private long countedRest;
     private long countedFrozen;
+    /** {@link #countedRest} before the last command. */
+    private long checkedRest;
+
     private long countedFeed;
     private final @Nullable ShardLoop loop;
     /** Null if the data is in memory. */
@@ -144,6 +155,7 @@ public final class ShardStateMachine implements StateMachine {
                 + log.scripts().heapBytes()
                 + log.transactions().heapBytes()
                 + log.feed().historyBytes();
+        room.countShared(log.scripts().sharedCode());
         long frozen = frozenBesideEngine.getAsLong();
         if (Math.abs(bytes - countedRest) + Math.abs(frozen - countedFrozen) > grainBytes) {
             countedRest = bytes;
@@ -177,18 +189,38 @@ public final class ShardStateMachine implements StateMachine {
         room.setReferenced(true);
     }
 
-    /** Drops the data in the heap, because the replica has stopped. No command follows. */
-    public void dropData() {
+    /** @param bytes that the other replicas have, and this one lacks. Threads: any */
+    private synchronized void setAbsent(long bytes) {
+        formerBytes = bytes;
+        memory.countAbsent(absentBytes, bytes > 0 && stored == null && !isLeaving);
+    }
+
+    private synchronized void leave() {
+        isLeaving = true;
+        setAbsent(0);
+    }
+
+    /**
+     * Drops the data in the heap, because the replica has stopped. No command follows.
+     *
+     * @return false if a last checkpoint may still need the scripts and sessions
+     */
+    public boolean dropData() {
+        boolean dropsAll = stored == null || !isDropped && neededBytes > 0 && stored.hasUncommitted();
+        setAbsent(Math.max(formerBytes, Math.max(neededBytes, engine.heapBytes())));
         if (neededBytes == 0) { // Raft also closes a replica whose next entry does not fit.
             neededBytes = engine.heapBytes() + Limits.ENTRY_BYTES;
         }
         release();
         if (stored == null) {
             engine = new PageEngine();
+        }
+        if (dropsAll) {
             log.clear();
         }
         isDropped = true;
         room.setReferenced(false);
+        return dropsAll;
     }
 
     @Override
@@ -210,6 +242,7 @@ public final class ShardStateMachine implements StateMachine {
 
     /** The replica will be closed. Then it does not wait for a full or slow disk any more. Threads: any. */
     public void willClose() {
+        leave();
         release();
         if (stored != null) {
             stored.willClose();
@@ -218,6 +251,7 @@ public final class ShardStateMachine implements StateMachine {
 
     /** Releases the files of a state machine whose Raft group could not be opened. */
     public void abandon() {
+        leave();
         release();
         if (stored != null) {
             stored.abandon();
@@ -291,15 +325,15 @@ public final class ShardStateMachine implements StateMachine {
         if (stored != null) {
             stored.beginCommand();
         }
-        long restBefore = countedRest;
         countRest(REST_GRAIN_BYTES);
+        boolean hasGrown = countedRest > checkedRest;
+        checkedRest = countedRest;
         if (entry.index() != log.lastIndex()) {
             countFeed();
         }
         boolean isLarge = command.length() > RequestHeap.LARGE_BYTES;
         try {
-            if (countedRest
-                    > restBefore) { // A leader with a larger heap may allow more results and scripts than fit here.
+            if (hasGrown) { // A leader with a larger heap may allow more results and scripts than fit here.
                 room.grew();
             }
             if (isLarge) {
@@ -385,6 +419,7 @@ public final class ShardStateMachine implements StateMachine {
         if (stored != null && loop != null && !loop.inLoop()) {
             engine = stored.engine(); // The replica is being opened, and may begin without a snapshot.
         } else {
+            setAbsent(Math.max(formerBytes, room.engineBytes()));
             room.dropEngine();
             engine = new PageEngine();
             isLoading = true;
@@ -406,6 +441,7 @@ public final class ShardStateMachine implements StateMachine {
             countedFeed = 0;
             engine = loaded;
             isLoading = false;
+            setAbsent(0);
             if (isReleased) {
                 release();
             }

@@ -76,6 +76,11 @@ public final class StoredState implements DurableState {
         hasUncommitted = true;
     }
 
+    /** Returns whether a command has begun since the last commit. No checkpoint is made then. */
+    boolean hasUncommitted() {
+        return hasUncommitted;
+    }
+
     /** Deletes everything. */
     void clear() throws IOException {
         hasChanged = false;

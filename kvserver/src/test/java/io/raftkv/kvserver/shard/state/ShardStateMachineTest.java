@@ -11,12 +11,14 @@ import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.resources.ServerMemory;
+import io.raftkv.kvserver.script.ScriptException;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.StateDoesNotFit;
 import io.raftkv.raft.StateMachine;
 import io.raftkv.raft.session.SessionCommand;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -67,8 +69,45 @@ class ShardStateMachineTest {
     @Test
     void aReplicaIsClosedIfItsSessionsDoNotFit() {
         first.countAlso(() -> 30 << 20, () -> 0);
+        first.tidy(1);
 
         assertThatThrownBy(() -> apply(first, CommandEncoder.time())).isInstanceOf(StateDoesNotFit.class);
+    }
+
+    @Test
+    void noWriteGetsTheRoomOfAReplicaThatTheOtherServersHave() throws CommandException {
+        write(first, 1_000);
+        write(second, 500);
+        long besideBoth = allowedBytes();
+
+        first.dropData();
+        second.clear();
+        assertThat(allowedBytes()).isLessThan(besideBoth + (1 << 20));
+
+        first.willClose();
+        second.willClose();
+        second.dropData();
+        assertThat(allowedBytes()).isGreaterThan(besideBoth + (10 << 20));
+    }
+
+    @Test
+    void largeCodeCountsOnceUntilItsLastReplicaDropsIt() throws ScriptException {
+        for (ShardStateMachine state : List.of(first, second)) {
+            state.scripts().load(("return {" + "1,".repeat(50_000) + "}").getBytes(UTF_8));
+            state.tidy(1);
+        }
+        assertThat(memory.dataBytes()).isBetween(800_000L, 850_000L);
+
+        first.dropData();
+        assertThat(memory.dataBytes()).isBetween(700_000L, 750_000L);
+
+        second.scripts().flush();
+        second.tidy(1);
+        assertThat(memory.dataBytes()).isLessThan(50_000);
+    }
+
+    private long allowedBytes() {
+        return memory.allowance(memory.state(), 0, 0).bytes();
     }
 
     private void bothStayWithinTheHeap() {

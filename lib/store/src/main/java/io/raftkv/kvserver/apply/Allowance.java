@@ -60,7 +60,7 @@ public record Allowance(MemoryState memory, int steps, int kib, int addedKib) {
         in.varint();
     }
 
-    long bytes() {
+    public long bytes() {
         return (long) kib << 10;
     }
 

@@ -62,7 +62,8 @@ public final class Library {
             throw new ScriptException(
                     "ERR Library names can only contain letters, numbers, or underscores(_) and must be at least one character long");
         }
-        LuaScript script = Script.compile(shebang.code(text), "@user_function", "ERR Error compiling function: ");
+        LuaScript script = Script.compile(
+                shebang.code(text), Script.digestOf(text), "@user_function", "ERR Error compiling function: ");
         if (isChecked && Feature.LOAD_GLOBALS.isIn(level)) {
             // Only a trial: calls and snapshots cannot tell this library from an earlier one, and run both with all
             // globals.
@@ -110,10 +111,6 @@ public final class Library {
      */
     long weight() {
         return weight;
-    }
-
-    long heapBytes() {
-        return weight + script.heapBytes();
     }
 
     LuaScript script() {

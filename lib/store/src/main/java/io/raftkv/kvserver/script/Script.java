@@ -8,6 +8,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,9 +75,9 @@ public final class Script {
         return text;
     }
 
-    /** Returns the memory of the text and of the compiled code. */
-    long heapBytes() {
-        return text.length + (compiled == null ? 0 : compiled.script.heapBytes());
+    /** Returns the code of a script that was compiled. */
+    LuaScript code() {
+        return Objects.requireNonNull(compiled).script;
     }
 
     /** @throws ScriptException if the text is no valid script */
@@ -91,15 +92,15 @@ public final class Script {
                 throw new ScriptException("ERR Unknown lua shebang option: name=" + shebang.name());
             }
             compiled = new Compiled(
-                    compile(shebang.code(text), "@user_script", "ERR Error compiling script (new function): "),
+                    compile(shebang.code(text), digest, "@user_script", "ERR Error compiling script (new function): "),
                     shebang.length() == 0 ? null : shebang.flags());
         }
         return compiled;
     }
 
-    static LuaScript compile(byte[] code, String chunk, String errorPrefix) throws ScriptException {
+    static LuaScript compile(byte[] code, String digest, String chunk, String errorPrefix) throws ScriptException {
         try {
-            return LuaScript.compile(code, chunk);
+            return SharedCode.compile(code, digest, chunk);
         } catch (LuaError e) {
             throw new ScriptException(errorPrefix + e.getMessage());
         }

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.script;
 
+import io.raftkv.lua.LuaScript;
 import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.FeatureLevel;
 import java.io.DataInputStream;
@@ -51,8 +52,10 @@ public final class Scripts {
     private long storedBytes;
     private long executedBytes;
     private long compiledBytes;
-    /** The memory of all texts and of their compiled code. */
+    /** The memory of the compiled code that is not {@link #shared}. */
     private long codeHeapBytes;
+
+    private List<LuaScript> shared = List.of();
 
     /** The script that was found last. To compare its text is quicker than to compute a digest. */
     private @Nullable Script last;
@@ -92,7 +95,7 @@ public final class Scripts {
     private void addExecuted(Script script) {
         executed.put(script.digest(), script);
         executedBytes += script.text().length;
-        codeHeapBytes += script.heapBytes();
+        count(script.code(), true);
         while (executed.size() > MAX_EXECUTED || executedBytes > MAX_EXECUTED_BYTES) {
             removeExecuted(executed.keySet().iterator().next());
         }
@@ -128,7 +131,7 @@ public final class Scripts {
         Script removed = executed.remove(digest);
         if (removed != null) {
             executedBytes -= removed.text().length;
-            codeHeapBytes -= removed.heapBytes();
+            count(removed.code(), false);
         }
     }
 
@@ -139,7 +142,7 @@ public final class Scripts {
             script.compile();
             reserve(text.length);
             loaded.put(script.digest(), script);
-            codeHeapBytes += script.heapBytes();
+            count(script.code(), true);
             removeExecuted(script.digest());
         }
         return script.digest();
@@ -159,8 +162,9 @@ public final class Scripts {
         loaded.clear();
         executed.clear();
         executedBytes = 0;
-        codeHeapBytes =
-                libraries.values().stream().mapToLong(Library::heapBytes).sum();
+        codeHeapBytes = 0;
+        shared = List.of();
+        libraries.values().forEach(library -> count(library.script(), true));
         saved = null;
         last = null;
     }
@@ -234,7 +238,7 @@ public final class Scripts {
 
     private void add(Library library) {
         libraries.put(library.name(), library);
-        codeHeapBytes += library.heapBytes();
+        count(library.script(), true);
         for (Library.Function function : library.functions()) {
             libraryOf.put(function.name(), library);
             spellings
@@ -246,7 +250,7 @@ public final class Scripts {
     private void remove(@Nullable Library library) {
         if (library != null) {
             libraries.remove(library.name());
-            codeHeapBytes -= library.heapBytes();
+            count(library.script(), false);
             for (Library.Function function : library.functions()) {
                 libraryOf.remove(function.name());
                 spellings.computeIfPresent(
@@ -295,7 +299,7 @@ public final class Scripts {
     public void flushLibraries() {
         for (Library library : libraries.values()) {
             storedBytes -= library.weight();
-            codeHeapBytes -= library.heapBytes();
+            count(library.script(), false);
         }
         libraries.clear();
         libraryOf.clear();
@@ -323,9 +327,27 @@ public final class Scripts {
         return storedBytes + executedBytes;
     }
 
-    /** Returns the approximate memory of the scripts and their compiled forms. */
+    private void count(LuaScript code, boolean isAdded) {
+        if (!SharedCode.isShared(code)) {
+            codeHeapBytes += isAdded ? code.heapBytes() : -code.heapBytes();
+            return;
+        }
+        shared = new ArrayList<>(shared);
+        if (isAdded) {
+            shared.add(code);
+        } else {
+            shared.remove(code);
+        }
+    }
+
+    /** Returns the code that other shards may have too. The list never changes. */
+    public List<LuaScript> sharedCode() {
+        return shared;
+    }
+
+    /** Returns the approximate memory of the scripts and their compiled forms, without {@link #sharedCode}. */
     public long heapBytes() {
-        return codeHeapBytes + HEAP_PER_SCRIPT * size();
+        return bytes() + codeHeapBytes + HEAP_PER_SCRIPT * size();
     }
 
     /** Returns the usual memory of so many scripts, whose texts have so many bytes. */

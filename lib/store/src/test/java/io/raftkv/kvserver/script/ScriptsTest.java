@@ -28,8 +28,8 @@ class ScriptsTest {
         long ofText = scripts.heapBytes();
         assertThat(ofText).isBetween(200_000L, 202_000L);
 
-        execute("return {" + "1,".repeat(50_000) + "}");
-        assertThat(scripts.heapBytes() - ofText).isBetween(700_000L, 750_000L);
+        execute("return {" + "1,".repeat(5_000) + "}");
+        assertThat(scripts.heapBytes() - ofText).isBetween(70_000L, 75_000L);
         scripts.undo();
         assertThat(scripts.heapBytes()).isEqualTo(ofText);
 
@@ -41,6 +41,16 @@ class ScriptsTest {
         assertThat(scripts.heapBytes()).isPositive().isEqualTo(ofLibrary);
         scripts.flushLibraries();
         assertThat(scripts.heapBytes()).isZero();
+    }
+
+    @Test
+    void onlyLongTextsWithManyTokensReserveMemoryForTheCompiler() {
+        assertThat(SharedCode.bytesToCompile("1,".repeat(1_000).getBytes(UTF_8)))
+                .isZero();
+        assertThat(SharedCode.bytesToCompile("xä".repeat(100_000).getBytes(UTF_8)))
+                .isLessThan(1_000);
+        assertThat(SharedCode.bytesToCompile("1, ".repeat(100_000).getBytes(UTF_8)))
+                .isBetween(12_000_000L, 13_000_000L);
     }
 
     private WeakReference<Script> execute(String text) throws ScriptException {
