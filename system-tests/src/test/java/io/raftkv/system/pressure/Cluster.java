@@ -255,6 +255,7 @@ final class Cluster implements AutoCloseable {
         Processes.patiently().untilAsserted(() -> assertThat(
                         Run.with("", "restore", "--at", "now", "--save", saved.toString(), archive.toString())
                                 .err())
+                .as("the archiver has said: %s", Files.readString(folder.resolve("archiver.log")))
                 .doesNotContain("no archive covers"));
         end(archiver);
         succeeded(Run.with("", "backup", "verify", saved.toString()));

@@ -20,6 +20,7 @@ import io.raftkv.raft.snapshot.StoredSnapshot;
 import io.raftkv.raft.transfer.NodeDrain;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -206,8 +207,10 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
                 .thenRunAsync(
                         () -> parts.taker.requestState(snapshot -> {
                             if (snapshot == null) {
-                                taken.completeExceptionally(
-                                        new RaftException.Busy(String.valueOf(parts.taker.problem()), 1000));
+                                taken.completeExceptionally(new RaftException.Busy(
+                                        Objects.requireNonNullElse(
+                                                parts.taker.problem(), "this replica has no state yet"),
+                                        1000));
                             } else {
                                 taken.complete(snapshot);
                             }

@@ -160,6 +160,8 @@ public final class SnapshotTaker {
         StoredSnapshot newest = node.store().newestOfOpen(replica.groupId());
         if (!isTaking && newest != null && newest.hasState() && newest.meta().index() >= core.firstIndex() - 1) {
             receiver.accept(newest);
+        } else if (newest == null && core.snapshot().index() == 0) {
+            receiver.accept(null);
         } else {
             receivers.add(receiver);
             replica.wake();
@@ -167,15 +169,15 @@ public final class SnapshotTaker {
     }
 
     /**
-     * Returns whether a durable state needs another file: a follower waits for one with the state, or the newest file
-     * contains the state and is no longer used.
+     * Returns whether the same state needs another file: somebody waits for one with the state, or the newest file
+     * contains a durable state and is no longer used.
      */
     private boolean isOtherFileDue() {
-        if (durable == null) {
-            return false;
-        }
         if (!receivers.isEmpty()) {
             return true;
+        }
+        if (durable == null) {
+            return false;
         }
         StoredSnapshot newest = node.store().newestOfOpen(replica.groupId());
         if (newest == null || !newest.hasState()) {

@@ -8,6 +8,7 @@ import io.raftkv.raft.CommittedEntry;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.GroupStatus;
 import io.raftkv.raft.OpenSnapshot;
+import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.ReplicaId;
 import io.raftkv.raft.SmallStateMachine;
@@ -176,6 +177,19 @@ class LogTrimmerTest {
     private <T> T await(CompletionStage<T> stage) {
         nodes.until("the call ends", stage.toCompletableFuture()::isDone);
         return stage.toCompletableFuture().join();
+    }
+
+    @Test
+    void aReplicaWithoutEntriesRefusesToOpenASnapshot() throws IOException {
+        Node node = start(1, new SimDisk(1));
+        RaftGroup joined = node.open(1, new Digest());
+        RaftGroup founded = node.open(2, new Digest(), 1, 2, 3);
+
+        for (RaftGroup group : List.of(joined, founded)) {
+            assertThatThrownBy(() -> await(group.openSnapshot()))
+                    .hasCauseInstanceOf(RaftException.Busy.class)
+                    .hasMessageContaining("has no state yet");
+        }
     }
 
     /** Applies the entries from an index on to a state, and lets the group keep the later ones. Returns the next index. */
