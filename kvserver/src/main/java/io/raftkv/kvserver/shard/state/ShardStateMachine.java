@@ -63,10 +63,7 @@ public final class ShardStateMachine implements StateMachine {
     /** The size of the engine before it was dropped. */
     private volatile long formerBytes;
 
-    private final LongSupplier absentBytes = () -> {
-        ReplicaRoom loading = loadingRoom;
-        return Math.max(0, formerBytes - (loading == null ? 0 : loading.engineBytes()));
-    };
+    private final LongSupplier absentBytes = this::absentBytes;
     private LongSupplier besideEngine = () -> 0;
     private LongSupplier frozenBesideEngine = () -> 0;
     private volatile Runnable onChange = () -> {};
@@ -193,6 +190,11 @@ public final class ShardStateMachine implements StateMachine {
     private synchronized void setAbsent(long bytes) {
         formerBytes = bytes;
         memory.countAbsent(absentBytes, bytes > 0 && stored == null && !isLeaving);
+    }
+
+    private long absentBytes() {
+        ReplicaRoom loading = loadingRoom;
+        return Math.max(0, formerBytes - (loading == null ? 0 : loading.engineBytes()));
     }
 
     private synchronized void leave() {
@@ -405,7 +407,7 @@ public final class ShardStateMachine implements StateMachine {
 
     @Override
     public void clear() {
-        if (isDropped) {
+        if (isDropped) { // Only the sessions are cleared. The data on disk must stay.
             return;
         }
         log.clear();

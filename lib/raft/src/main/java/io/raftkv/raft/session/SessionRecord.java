@@ -88,7 +88,7 @@ final class SessionRecord {
 
     /** @param sign 1 for a result that is added, -1 for one that is removed */
     private void count(Bytes result, int sign) {
-        long bytes = result.length() + RESULT_OVERHEAD;
+        long bytes = (long) result.length() + RESULT_OVERHEAD;
         results += sign;
         resultBytes += sign * bytes;
         if (bytes > REGION_BYTES / 2) {

@@ -15,8 +15,8 @@ public final class SharedCode {
     private static final long LEAST_BYTES = 256 << 10;
     /** The code of a shorter text is smaller. */
     private static final int LEAST_TEXT_BYTES = 16 << 10;
-    /** The syntax tree of a shorter text fits into the room for work. */
-    private static final int RESERVED_TEXT_BYTES = 32 << 10;
+    /** So many tokens fit into the room that a server leaves for work. */
+    private static final int FREE_TOKENS = 1 << 16;
     /** A token in the syntax tree and in the growing code. */
     private static final long TOKEN_BYTES = 64;
 
@@ -52,7 +52,7 @@ public final class SharedCode {
 
     /** Returns the memory to reserve while a text is compiled. Each word and each sign counts as a token, also within a string. */
     public static long bytesToCompile(byte[] text) {
-        if (text.length < RESERVED_TEXT_BYTES) {
+        if (text.length <= FREE_TOKENS) {
             return 0;
         }
         long tokens = 0;
@@ -62,6 +62,6 @@ public final class SharedCode {
             tokens += (isInWord ? !wasInWord : next > ' ') ? 1 : 0;
             wasInWord = isInWord;
         }
-        return TOKEN_BYTES * tokens;
+        return tokens <= FREE_TOKENS ? 0 : TOKEN_BYTES * tokens;
     }
 }

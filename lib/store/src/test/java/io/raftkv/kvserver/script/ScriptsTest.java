@@ -48,7 +48,7 @@ class ScriptsTest {
         assertThat(SharedCode.bytesToCompile("1,".repeat(1_000).getBytes(UTF_8)))
                 .isZero();
         assertThat(SharedCode.bytesToCompile("xä".repeat(100_000).getBytes(UTF_8)))
-                .isLessThan(1_000);
+                .isZero();
         assertThat(SharedCode.bytesToCompile("1, ".repeat(100_000).getBytes(UTF_8)))
                 .isBetween(12_000_000L, 13_000_000L);
     }
