@@ -122,8 +122,12 @@ class KeyspaceHistory implements Model<KeyspaceHistory.Call> {
     @Override
     public Step step(Object before, Call call) {
         State state = before == null ? new State(Map.of(), Map.of(), 0) : (State) before;
-        List<String> lines = linesOf(call);
-        boolean isOvertaken = lines.stream().anyMatch(line -> call.place < state.places.getOrDefault(line, 0));
+        // Later calls may overtake a late one, but a late one overtakes none.
+        List<String> lateLines =
+                linesOf(call).stream().map(line -> "late " + line).toList();
+        List<String> lines = late.contains(call) ? lateLines : linesOf(call);
+        boolean isOvertaken = Stream.concat(lines.stream(), lateLines.stream())
+                .anyMatch(line -> call.place < state.places.getOrDefault(line, 0));
         if (isOvertaken
                 || !call.watched.entrySet().stream()
                         .allMatch(seen -> seen.getValue().equals(String.valueOf(state.values.get(seen.getKey()))))) {
@@ -146,7 +150,7 @@ class KeyspaceHistory implements Model<KeyspaceHistory.Call> {
         }
         Stream<String> keys = Stream.of(call.commands.get(0).split(" ")).filter(AcrossClient.KEYS::contains);
         return (ordersByKey ? keys : Stream.of(""))
-                .map(key -> (late.contains(call) ? "lost " : "") + call.client + key)
+                .map(key -> call.client + key)
                 .toList();
     }
 

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** Generates commands from a text whose first lines explain its form: {@code redis-commands.txt}. */
 final class CommandGrammar {
@@ -117,7 +118,9 @@ final class CommandGrammar {
         List<byte[]> args = new ArrayList<>();
         form.part.add(random, args);
         if (random.nextInt(8) == 0 && !form.is("exact")) {
-            spoil(args, random);
+            List<byte[]> spoiled = new ArrayList<>(args);
+            spoil(spoiled, random);
+            args = expiresSoon(spoiled) ? args : spoiled;
         }
         return new Generated(form, args.toArray(new byte[0][]));
     }
@@ -158,6 +161,14 @@ final class CommandGrammar {
     /** Such a number must not become a time in ms: the key would expire during the sequence, and not on both servers at once. */
     private static boolean isSmallNumber(byte[] arg) {
         return arg.length > 0 && arg.length < 4 && Character.isDigit(arg[arg.length - 1]);
+    }
+
+    /** A mistake can also put PX before such a number. */
+    private static boolean expiresSoon(List<byte[]> args) {
+        return args.stream()
+                .map(arg -> new String(arg, StandardCharsets.ISO_8859_1))
+                .collect(Collectors.joining(" "))
+                .matches("(?is).* PX [1-9]\\d{0,2}( .*)?");
     }
 
     private Part part(String name) {

@@ -59,7 +59,8 @@ final class ReplyComparison {
             long second = Long.parseLong(raftkv.text());
             return first > 0
                     && second > 0
-                    && first < Long.parseLong(form.marks().getOrDefault("below", "9223372036854775807"))
+                    && (first < Long.parseLong(form.marks().getOrDefault("below", "9223372036854775807"))
+                            || redis.text().matches(form.marks().getOrDefault("also", "")))
                     && Math.abs(first - second) <= Long.parseLong(form.marks().get("near"));
         } else if (form.is("times") || form.is("ignored")) {
             return haveSameRows(
@@ -79,13 +80,12 @@ final class ReplyComparison {
 
     /** The servers scan in different orders. So a page that is not the last one of Redis may be any part of the whole. */
     private static boolean areEqualPages(CommandGrammar.Form form, RawReply redis, RawReply raftkv) {
-        if (!isLastPage(raftkv)) {
-            return !isLastPage(redis);
-        }
         List<String> expected = rowsOfPage(form, redis);
         List<String> actual = rowsOfPage(form, raftkv);
         return redis.items().get(1).type() == raftkv.items().get(1).type()
-                && (isLastPage(redis) ? actual.equals(expected) : actual.containsAll(expected));
+                && (redis.items().get(0).equals(raftkv.items().get(0))
+                        ? actual.equals(expected)
+                        : isLastPage(raftkv) && actual.containsAll(expected));
     }
 
     private static boolean isLastPage(RawReply page) {

@@ -264,10 +264,12 @@ abstract class SequenceComparison {
         }
         List<Difference> differences = new ArrayList<>();
         List<Generated> queued = new ArrayList<>();
+        List<Generated> history = new ArrayList<>();
         for (int i = 0; i < commands.size() && (differences.isEmpty() || !mayDiverge(differences)); i++) {
             Generated command = commands.get(i);
             RawReply first = expected.get(i);
             RawReply second = actual.get(i);
+            history.add(command);
             if (first.text().equals("QUEUED")) {
                 queued.add(command);
             } else if (command.form().name().equals("EXEC")
@@ -286,7 +288,10 @@ abstract class SequenceComparison {
             } else if (command.form().name().equals("MULTI") && !first.isError()) {
                 queued.clear();
             }
-            compare(command, commands.subList(0, i + 1), first, second, differences);
+            compare(command, history, first, second, differences);
+            if (command.form().name().equals("EXEC") && first.isNull()) {
+                history.add(plain("NOT", "EXECUTED"));
+            }
         }
         return differences;
     }
