@@ -300,7 +300,8 @@ class StoredEngineTest {
         Engine.Frozen frozen = engine.engine().freeze();
         engine.willClose();
         long start = seconds.get();
-        assertThatThrownBy(save(engine, commands)::get).hasMessageContaining("the disk is too slow");
+        StoredEngine closing = engine; // An earlier batch may fail before the checkpoint begins.
+        assertThatThrownBy(() -> save(closing, commands).get()).hasMessageContaining("the disk is too slow");
         // For example a snapshot for another server.
         assertThatThrownBy(() -> frozen.writeTo(OutputStream.nullOutputStream()))
                 .hasMessageContaining("the disk is too slow");
