@@ -160,7 +160,7 @@ public final class SnapshotTaker {
         StoredSnapshot newest = node.store().newestOfOpen(replica.groupId());
         if (!isTaking && newest != null && newest.hasState() && newest.meta().index() >= core.firstIndex() - 1) {
             receiver.accept(newest);
-        } else if (newest == null && core.snapshot().index() == 0) {
+        } else if (durable == null && newest == null && core.snapshot().index() == 0) {
             receiver.accept(null);
         } else {
             receivers.add(receiver);
