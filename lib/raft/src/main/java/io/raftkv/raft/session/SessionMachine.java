@@ -303,20 +303,28 @@ public final class SessionMachine implements StateMachine {
         if (refusal != null) {
             return refusal;
         }
-        Object result = inner.apply(entry, SessionCommand.payload(SessionCommand.COMMAND, command));
+        Bytes payload = SessionCommand.payload(SessionCommand.COMMAND, command);
+        Object result = inner.apply(entry, payload);
         Bytes kept;
         try {
             kept = UserCode.get(() -> result == null || results.isKept(result) ? encode(result) : null);
         } catch (UserCode.Threw e) {
             // The command has changed the state on all replicas, so only its caller must fail.
             SessionReply failure = codecFailed("encode", e);
-            table.store(session, sequence, SessionRecord.DROPPED_RESULT);
+            store(session, sequence, SessionRecord.DROPPED_RESULT, payload);
             return failure;
         }
         if (kept != null) {
-            table.store(session, sequence, kept);
+            store(session, sequence, kept, payload);
         }
         return new SessionReply(SessionReply.Status.EXECUTED, 0, result);
+    }
+
+    private void store(SessionRecord session, long sequence, Bytes result, Bytes payload) {
+        table.store(session, sequence, result);
+        if (table.isAboveLimit()) {
+            table.dropResults(results.dropsLargestFirst(payload));
+        }
     }
 
     private SessionReply repeated(Bytes known) {

@@ -1,6 +1,7 @@
 package io.raftkv.raft.session;
 
 import io.raftkv.raft.Bytes;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -146,11 +147,15 @@ final class SessionRecord {
         }
     }
 
-    /** Replaces large results by {@link #DROPPED_RESULT}. */
-    void dropLargeResults() {
+    boolean hasResultAbove(int bytes) {
+        return Arrays.stream(ring).anyMatch(result -> result != null && result.length() > bytes);
+    }
+
+    /** Replaces the results of more than so many bytes by {@link #DROPPED_RESULT}. */
+    void dropResultsAbove(int bytes) {
         for (int i = 0; i < ring.length; i++) {
             Bytes result = ring[i];
-            if (result != null && result.length() > SMALL_RESULT) {
+            if (result != null && result.length() > bytes) {
                 ring[i] = DROPPED_RESULT;
                 count(result, -1);
                 count(DROPPED_RESULT, 1);

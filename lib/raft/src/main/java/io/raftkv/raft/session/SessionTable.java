@@ -1,6 +1,7 @@
 package io.raftkv.raft.session;
 
 import io.raftkv.raft.Bytes;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.SortedSet;
@@ -17,12 +18,19 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the loop of the group.
  */
 final class SessionTable {
+    /** Results are dropped in classes: those above the first size, then those above the next one. */
+    private static final int[] SIZES = {1 << 20, 64 << 10, 4 << 10, SessionRecord.SMALL_RESULT};
+
+    private static final int ALL_SIZES = SIZES.length - 1;
+    /** A client that has lost a reply repeats its command within this log time. */
+    private static final long ACTIVE_MS = 60_000;
+
     private final Map<Long, SessionRecord> byId = new HashMap<>();
     /** Links the newest and the oldest session. */
     private final SessionRecord sentinel = new SessionRecord(0, Bytes.EMPTY, 0, 0);
 
-    /** Neither this session nor any earlier one has a large result. */
-    private SessionRecord lastDropped = sentinel;
+    /** For each of {@link #SIZES}: neither this session nor any earlier one has a larger result. */
+    private final SessionRecord[] lastDropped = new SessionRecord[SIZES.length];
 
     private SessionLimits limits;
     private long lastId;
@@ -39,6 +47,7 @@ final class SessionTable {
     SessionTable(SessionLimits limits, long lastId) {
         this.limits = limits;
         this.lastId = lastId;
+        Arrays.fill(lastDropped, sentinel);
     }
 
     int size() {
@@ -181,8 +190,10 @@ final class SessionTable {
     }
 
     private void unlink(SessionRecord record) {
-        if (record == lastDropped) {
-            lastDropped = record.previous;
+        for (int size = 0; size < lastDropped.length; size++) {
+            if (lastDropped[size] == record) {
+                lastDropped[size] = record.previous;
+            }
         }
         record.unlink();
     }
@@ -197,25 +208,39 @@ final class SessionTable {
         count(record, -1);
         record.store(sequence, result);
         count(record, 1);
-        dropResults();
+    }
+
+    boolean isAboveLimit() {
+        return totalBytes > limits.maxTotalBytes();
     }
 
     /**
-     * Drops large results until all results are within the limit, beginning with the session that has been idle
-     * longest. A client that has lost a reply repeats its command soon, so its session is among the last ones.
+     * Drops results until all are within the limit, beginning with the session that has been idle longest.
+     *
+     * @param largestFirst see {@link io.raftkv.raft.ResultCodec#dropsLargestFirst}
      */
-    private void dropResults() {
-        while (totalBytes > limits.maxTotalBytes() && lastDropped.next != sentinel) {
-            SessionRecord oldest = lastDropped.next;
-            SessionRecord next = oldest.next;
-            oldest.unlink();
-            SessionRecord record = changeable(oldest);
-            record.linkBefore(next);
-            count(record, -1);
-            record.dropLargeResults();
-            count(record, 1);
-            lastDropped = record;
-            changed(record.id);
+    void dropResults(boolean largestFirst) {
+        dropResults(ALL_SIZES, newestTimeMs() - ACTIVE_MS);
+        for (int size = largestFirst ? 0 : ALL_SIZES; size < SIZES.length; size++) {
+            dropResults(size, Long.MAX_VALUE);
+        }
+    }
+
+    private void dropResults(int size, long usedBeforeMs) {
+        SessionRecord record = lastDropped[size].next;
+        while (isAboveLimit() && record != sentinel && record.lastTimeMs < usedBeforeMs) {
+            SessionRecord next = record.next;
+            if (record.hasResultAbove(SIZES[size])) {
+                unlink(record);
+                record = changeable(record);
+                record.linkBefore(next);
+                count(record, -1);
+                record.dropResultsAbove(SIZES[size]);
+                count(record, 1);
+                changed(record.id);
+            }
+            lastDropped[size] = record;
+            record = next;
         }
     }
 
