@@ -1,6 +1,7 @@
 package io.raftkv.kvserver;
 
 import io.raftkv.config.Internal;
+import io.raftkv.kvserver.script.ScriptCompiler;
 import io.raftkv.kvserver.script.ScriptException;
 import io.raftkv.kvserver.script.Scripts;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 @Internal
 public final class ScriptTrial {
-    private final Scripts scripts = new Scripts();
+    private final Scripts scripts = new Scripts(ScriptCompiler.uncounted());
     private final int level;
 
     /** @param level the feature level of the cluster */

@@ -79,7 +79,7 @@ class ArchitectureTest {
                         "access.CommandCatalog: hash order",
                         "kvserver.apply.Footprints: hash order",
                         "kvserver.engine.PageWriter: hash order",
-                        "kvserver.script.SharedCode: hash order",
+                        "kvserver.script.ScriptCompiler: hash order",
                         "lua.Addresses: hash order",
                         "lua.Code: hash order",
                         "lua.JsonDecoder: hash order",

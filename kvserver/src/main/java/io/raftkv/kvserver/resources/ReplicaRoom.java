@@ -34,6 +34,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
     private final Tab growth;
     private final Tab command;
     private final Tab arguments;
+    private final Tab compiler;
     private final Tab results;
     private final Tab base;
     private final Tab dropped;
@@ -67,6 +68,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
         this.growth = memory.longWrites.tab();
         this.command = memory.longWrites.tab();
         this.arguments = memory.longWrites.tab();
+        this.compiler = memory.longWrites.tab();
         this.results = memory.longWrites.tab();
         this.base = memory.base.tab();
         this.dropped = memory.droppedStates.tab();
@@ -145,6 +147,11 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
         count(arguments, bytes);
     }
 
+    /** The same, for the compiler of scripts and its new code. */
+    public synchronized void countCompiler(long bytes) {
+        count(compiler, bytes);
+    }
+
     /** States the size of the results of long writes that no other account has yet. */
     public synchronized void countResults(long bytes) {
         results.set(isClosed ? 0 : bytes);
@@ -208,7 +215,8 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
                     + rest.bytes()
                     + longWrite.bytes()
                     + command.bytes()
-                    + arguments.bytes();
+                    + arguments.bytes()
+                    + compiler.bytes();
             throw new NoRoomException(own, own + left);
         }
     }
@@ -241,6 +249,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
         longWrite.set(0);
         command.set(0);
         arguments.set(0);
+        compiler.set(0);
         results.set(0);
         isClosed = true;
         notifyAll();

@@ -26,6 +26,8 @@ public final class Transaction {
     public RequestSize total = RequestSize.EMPTY;
     /** Approximate memory of {@link #commands} and {@link #messages}. */
     public long heapBytes;
+    /** The memory to compile the longest script. */
+    public long compilerBytes;
     /** Whether a command was refused. Then EXEC fails. */
     public boolean isBroken;
 

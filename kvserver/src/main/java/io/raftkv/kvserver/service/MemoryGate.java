@@ -5,9 +5,9 @@ import io.raftkv.kvserver.pubsub.PubSub;
 import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.Transaction;
-import io.raftkv.kvserver.script.Script;
+import io.raftkv.kvserver.script.LibraryDump;
+import io.raftkv.kvserver.script.ScriptCompiler;
 import io.raftkv.kvserver.script.Scripts;
-import io.raftkv.kvserver.script.SharedCode;
 import io.raftkv.ledger.Account;
 import io.raftkv.ledger.Claim;
 import io.raftkv.resp.CommandHandler;
@@ -76,13 +76,15 @@ final class MemoryGate implements CommandHandler {
         if (transaction != null && name.equals("exec")) {
             // The queued commands are the first copy.
             RequestSize total = transaction.total;
-            long bytes = RequestHeap.of(total.bytes(), total.arguments()) - total.heapBytes();
+            long bytes =
+                    RequestHeap.of(total.bytes(), total.arguments()) - total.heapBytes() + transaction.compilerBytes;
             return bytes <= FREE_BYTES || transaction.isBroken ? null : new Need(memory.heldRequests, bytes, true);
         }
         RequestSize size = RequestSize.of(args);
         if (transaction != null) {
             boolean isQueued = TransactionCommands.isQueued(name) && !transaction.isBroken;
-            return isQueued ? new Need(memory.transactions, size.heapBytes() + toCompile, false) : null;
+            transaction.compilerBytes = Math.max(transaction.compilerBytes, toCompile);
+            return isQueued ? new Need(memory.transactions, size.heapBytes(), false) : null;
         }
         return switch (name) {
             case "watch" ->
@@ -92,13 +94,20 @@ final class MemoryGate implements CommandHandler {
                         false);
             case "subscribe", "psubscribe", "ssubscribe" ->
                 new Need(memory.subscriptions, size.bytes() + PubSub.NAME_BYTES * size.arguments(), false);
-            case "script", "function" -> {
-                // Each shard stores the text.
-                boolean stores =
-                        args.length > 2 && CommandSpec.lowerCase(args[1]).matches("load|restore");
-                long bytes = replicas.getAsInt() * Scripts.heapBytes(size.bytes(), 1) + toCompile;
-                yield stores ? new Need(memory.heldRequests, bytes, true) : null;
-            }
+            case "script", "function" -> // Each shard stores the text.
+                switch (args.length > 2 ? CommandSpec.lowerCase(args[1]) : "") {
+                    case "load" ->
+                        new Need(
+                                memory.heldRequests,
+                                replicas.getAsInt() * Scripts.heapBytes(size.bytes(), 1) + toCompile,
+                                true);
+                    case "restore" ->
+                        new Need(
+                                memory.heldRequests,
+                                LibraryDump.bytesToRestore(args[2], Math.max(1, replicas.getAsInt())),
+                                true);
+                    default -> null;
+                };
             default -> new Need(memory.heldRequests, toCompile, true);
         };
     }
@@ -114,7 +123,7 @@ final class MemoryGate implements CommandHandler {
                     case "script", "function" -> last;
                     default -> null;
                 };
-        return text == null || text.length > Script.MAX_BYTES ? 0 : SharedCode.bytesToCompile(text);
+        return text == null ? 0 : ScriptCompiler.bytesToCompile(text);
     }
 
     private void await(Need need, Claim claim, byte[][] args, Reply reply) {

@@ -90,6 +90,7 @@ final class Lexer {
 
     private final byte[] text;
     private final String chunk;
+    private final TreeSize size;
     /** Equal strings of a script are one object, which makes the lookup in tables fast. */
     private final Map<LuaString, LuaString> strings = new HashMap<>();
 
@@ -113,7 +114,8 @@ final class Lexer {
     private int aheadPosition;
     private Object aheadValue = LuaString.EMPTY;
 
-    Lexer(byte[] text, String chunk) {
+    Lexer(byte[] text, String chunk, TreeSize size) {
+        this.size = size;
         this.text = text;
         this.chunk = chunk;
         if (text.length > 0 && text[0] == '#') {
@@ -125,6 +127,7 @@ final class Lexer {
 
     /** Moves to the next token. */
     void next() {
+        size.addToken();
         lastLine = line;
         if (ahead != null) {
             token = ahead;

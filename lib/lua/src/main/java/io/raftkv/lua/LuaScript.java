@@ -1,11 +1,16 @@
 package io.raftkv.lua;
 
+import java.util.function.LongConsumer;
+
 /**
  * A compiled script. Any number of runs may execute it.
  *
  * <p>Threads: all.
  */
 public final class LuaScript {
+    /** The memory of a token while its function is compiled, in the syntax tree and in the growing code. */
+    public static final long TOKEN_BYTES = 64;
+
     final Prototype prototype;
     private final long heapBytes;
 
@@ -21,7 +26,16 @@ public final class LuaScript {
      * @throws LuaError if the syntax is wrong, with the message of Lua 5.1
      */
     public static LuaScript compile(byte[] text, String chunk) {
-        Prototype prototype = Parser.parse(text, chunk);
+        return compile(text, chunk, bytes -> {});
+    }
+
+    /**
+     * Like {@link #compile(byte[], String)}.
+     *
+     * @param memory receives the approximate memory of the compiler while that grows. It may throw to end the work
+     */
+    public static LuaScript compile(byte[] text, String chunk, LongConsumer memory) {
+        Prototype prototype = Parser.parse(text, chunk, memory);
         share(prototype);
         return new LuaScript(prototype);
     }

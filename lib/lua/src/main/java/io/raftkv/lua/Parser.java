@@ -8,6 +8,7 @@ import io.raftkv.lua.Syntax.Scope;
 import io.raftkv.lua.Syntax.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,17 +24,19 @@ final class Parser {
 
     private final Lexer lexer;
     private final String chunk;
+    private final TreeSize size;
     private Scope scope = new Scope(null, true, 0);
     private int levels;
 
-    private Parser(byte[] text, String chunk) {
-        this.lexer = new Lexer(text, chunk);
+    private Parser(byte[] text, String chunk, TreeSize size) {
+        this.size = size;
+        this.lexer = new Lexer(text, chunk, size);
         this.chunk = chunk;
     }
 
     /** Compiles a script. Throws a {@link LuaError} with the message of Lua 5.1 if its syntax is wrong. */
-    static Prototype parse(byte[] text, String chunk) {
-        Parser parser = new Parser(text, chunk);
+    static Prototype parse(byte[] text, String chunk, LongConsumer memory) {
+        Parser parser = new Parser(text, chunk, new TreeSize(memory));
         parser.lexer.next();
         Block body = parser.block();
         parser.expect(Token.EOF);
@@ -500,6 +503,7 @@ final class Parser {
             } while (!varargs && accept(Token.COMMA));
         }
         take(Token.CLOSE);
+        long tokensBefore = size.tokens();
         Scope outer = scope;
         scope = new Scope(outer, varargs, line);
         parameters.forEach(parameter -> scope.declare(parameter, lexer));
@@ -507,6 +511,7 @@ final class Parser {
         int end = lexer.line;
         close(Token.END, Token.FUNCTION, line);
         Prototype prototype = new CodeGenerator(scope, chunk, parameters, lexer).function(body, end);
+        size.replace(tokensBefore, prototype);
         Expression function = new Syntax.FunctionBody(lexer.lastLine, prototype, scope.upvalues);
         scope.leave(0);
         scope = outer;

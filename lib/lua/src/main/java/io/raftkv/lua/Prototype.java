@@ -48,6 +48,14 @@ record Prototype(
 
     /** Returns the approximate memory of this function, with those inside it. */
     long heapBytes() {
+        long bytes = ownHeapBytes();
+        for (Inner inner : functions) {
+            bytes += inner.prototype.heapBytes();
+        }
+        return bytes;
+    }
+
+    long ownHeapBytes() {
         long bytes = OWN_BYTES + (long) Long.BYTES * code.length + (long) Integer.BYTES * lines.length;
         for (Object constant : constants) {
             bytes += constant instanceof LuaString string ? heapBytes(string) : OBJECT_BYTES;
@@ -56,7 +64,7 @@ record Prototype(
             bytes += OBJECT_BYTES + heapBytes(local.name);
         }
         for (Inner inner : functions) {
-            bytes += inner.prototype.heapBytes() + (long) OBJECT_BYTES * inner.upvalues.length;
+            bytes += (long) OBJECT_BYTES * inner.upvalues.length;
         }
         return bytes;
     }

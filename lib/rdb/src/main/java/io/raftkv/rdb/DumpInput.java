@@ -94,10 +94,15 @@ public final class DumpInput {
 
     /** Reads a string: its bytes, an integer, or compressed bytes. */
     public byte[] string() throws BadDumpException {
+        return string(Long.MAX_VALUE);
+    }
+
+    /** Like {@link #string()}, and refuses to decompress more than so many bytes. */
+    public byte[] string(long maxBytes) throws BadDumpException {
         int first = in.u8();
         return switch (first) {
             case 0xc0, 0xc1, 0xc2 -> text(in.signed(1 << (first & 3)));
-            case 0xc3 -> compressed();
+            case 0xc3 -> compressed(maxBytes);
             default -> bytes(in, length(first));
         };
     }
@@ -149,11 +154,13 @@ public final class DumpInput {
         }
     }
 
-    private byte[] compressed() throws BadDumpException {
+    private byte[] compressed(long maxBytes) throws BadDumpException {
         long from = length();
         long to = length();
         if (from < 0 || from > in.left() || to < 0 || to > from * Lzf.MAX_RATIO) {
             throw BadDumpException.format();
+        } else if (to > maxBytes) {
+            throw BadDumpException.tooLarge(maxBytes);
         }
         take(to);
         return Lzf.decompress(in.bytes(from), (int) to);

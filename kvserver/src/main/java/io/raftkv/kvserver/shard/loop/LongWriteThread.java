@@ -123,6 +123,11 @@ public final class LongWriteThread implements LongWork {
     }
 
     @Override
+    public void countCompiler(long bytes) {
+        room.get().countCompiler(bytes);
+    }
+
+    @Override
     public void end(long steps, long peakBytes) {
         running = null;
         endedNanos = OptionalLong.of(loop.nowNanos());

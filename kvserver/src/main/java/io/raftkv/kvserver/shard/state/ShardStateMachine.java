@@ -40,7 +40,6 @@ import org.jspecify.annotations.Nullable;
  * #engine} for approximate numbers.
  */
 public final class ShardStateMachine implements StateMachine {
-    private static final int REST_GRAIN_BYTES = 16 << 10;
     /** Its entry, and its own bytes. */
     private static final int COPIES_OF_COMMAND = 2;
 
@@ -51,28 +50,10 @@ public final class ShardStateMachine implements StateMachine {
 
     private volatile PageEngine engine;
     private volatile boolean isLoading;
-    private final ServerMemory memory;
-    /** Counts {@link #engine}, and the state that is being loaded. */
-    private volatile ReplicaRoom room;
-
-    private volatile @Nullable ReplicaRoom loadingRoom;
-    private volatile boolean isReleased;
+    private final StateMemory memory;
     private volatile long neededBytes;
     private boolean isDropped;
-    private boolean isLeaving;
-    /** The size of the engine before it was dropped. */
-    private volatile long formerBytes;
-
-    private final LongSupplier absentBytes = this::absentBytes;
-    private LongSupplier besideEngine = () -> 0;
-    private LongSupplier frozenBesideEngine = () -> 0;
     private volatile Runnable onChange = () -> {};
-    private long countedRest;
-    private long countedFrozen;
-    /** {@link #countedRest} before the last command. */
-    private long checkedRest;
-
-    private long countedFeed;
     private final @Nullable ShardLoop loop;
     /** Null if the data is in memory. */
     private final @Nullable StoredState stored;
@@ -90,12 +71,12 @@ public final class ShardStateMachine implements StateMachine {
     /** @param first the hash slots of the shard before its first entry */
     public ShardStateMachine(@Nullable ShardLoop loop, Ownership first, ServerMemory memory) {
         this.loop = loop;
-        this.memory = memory;
-        this.room = newRoom();
-        this.longWrites = loop == null ? null : new LongWriteThread(loop, this::engine, () -> room, () -> countRest(0));
+        this.memory = new StateMemory(memory, loop, false);
+        this.longWrites =
+                loop == null ? null : new LongWriteThread(loop, this::engine, this.memory::room, this::countRest);
         this.log = new CommandLog(longWrites == null ? LongWork.IN_PLACE : longWrites, first);
         this.stored = null;
-        this.engine = new PageEngine(room);
+        this.engine = new PageEngine(this.memory.room());
     }
 
     /** Creates a state machine with its state on disk, whose memory no server counts. */
@@ -112,23 +93,23 @@ public final class ShardStateMachine implements StateMachine {
     public ShardStateMachine(@Nullable ShardLoop loop, Ownership first, ServerMemory memory, StoredState.Opener opener)
             throws IOException {
         this.loop = loop;
-        this.memory = memory;
-        this.room = newRoom();
-        this.longWrites = loop == null ? null : new LongWriteThread(loop, () -> null, () -> room, () -> countRest(0));
+        this.memory = new StateMemory(memory, loop, true);
+        this.longWrites =
+                loop == null ? null : new LongWriteThread(loop, () -> null, this.memory::room, this::countRest);
         this.log = new CommandLog(longWrites == null ? LongWork.IN_PLACE : longWrites, first);
-        this.stored = loop == null
-                ? new StoredState(Runnable::run, System::nanoTime, log, opener)
-                : new StoredState(loop, loop::nowNanos, log, opener);
+        try {
+            this.stored = loop == null
+                    ? new StoredState(Runnable::run, System::nanoTime, log, opener)
+                    : new StoredState(loop, loop::nowNanos, log, opener);
+        } catch (IOException | RuntimeException e) {
+            this.memory.leave();
+            throw e;
+        }
         this.engine = stored.engine();
     }
 
     private static ServerMemory uncounted() {
         return new ServerMemory(Long.MAX_VALUE / 4, Long.MAX_VALUE / 2);
-    }
-
-    private ReplicaRoom newRoom() {
-        ShardLoop own = loop;
-        return new ReplicaRoom(memory, () -> own != null && own.isAway() && own.inLoop());
     }
 
     /**
@@ -137,8 +118,7 @@ public final class ShardStateMachine implements StateMachine {
      * @param frozenBytes what only a frozen state keeps of it
      */
     public void countAlso(LongSupplier bytes, LongSupplier frozenBytes) {
-        frozenBesideEngine = frozenBytes;
-        besideEngine = bytes;
+        memory.countAlso(bytes, frozenBytes);
     }
 
     /** Sets what runs after each command and each loaded snapshot, also on the thread of a long write. It must be very cheap. */
@@ -146,60 +126,13 @@ public final class ShardStateMachine implements StateMachine {
         onChange = listener;
     }
 
-    /** Returns the bytes outside the engine. */
-    private long countRest(int grainBytes) {
-        long bytes = besideEngine.getAsLong()
-                + log.scripts().heapBytes()
-                + log.transactions().heapBytes()
-                + log.feed().historyBytes();
-        room.countShared(log.scripts().sharedCode());
-        long frozen = frozenBesideEngine.getAsLong();
-        if (Math.abs(bytes - countedRest) + Math.abs(frozen - countedFrozen) > grainBytes) {
-            countedRest = bytes;
-            countedFrozen = frozen;
-            room.countRest(bytes, frozen);
-        }
-        return bytes;
-    }
-
-    /** Moves the records of the feed from the account of the data to their own. */
-    private void countFeed() {
-        long bytes = stored == null ? log.feed().bytes() : 0;
-        if (bytes != countedFeed) {
-            countedFeed = bytes;
-            room.countFeed(bytes);
-        }
-    }
-
-    /** Returns the memory of this state to the ledger. Threads: any. */
-    private void release() {
-        isReleased = true;
-        room.close();
-        ReplicaRoom loading = loadingRoom;
-        if (loading != null) {
-            loading.close();
-        }
+    private long countRest() {
+        return memory.countRest(log);
     }
 
     /** Lets the data count until {@link #dropData}, which must follow. Others would fill a room that is not free yet. Threads: any. */
     public void willDropData() {
-        room.setReferenced(true);
-    }
-
-    /** @param bytes that the other replicas have, and this one lacks. Threads: any */
-    private synchronized void setAbsent(long bytes) {
-        formerBytes = bytes;
-        memory.countAbsent(absentBytes, bytes > 0 && stored == null && !isLeaving);
-    }
-
-    private long absentBytes() {
-        ReplicaRoom loading = loadingRoom;
-        return Math.max(0, formerBytes - (loading == null ? 0 : loading.engineBytes()));
-    }
-
-    private synchronized void leave() {
-        isLeaving = true;
-        setAbsent(0);
+        memory.room().setReferenced(true);
     }
 
     /**
@@ -209,11 +142,11 @@ public final class ShardStateMachine implements StateMachine {
      */
     public boolean dropData() {
         boolean dropsAll = stored == null || !isDropped && neededBytes > 0 && stored.hasUncommitted();
-        setAbsent(Math.max(formerBytes, Math.max(neededBytes, engine.heapBytes())));
+        memory.lacks(Math.max(neededBytes, engine.heapBytes()));
         if (neededBytes == 0) { // Raft also closes a replica whose next entry does not fit.
             neededBytes = engine.heapBytes() + Limits.ENTRY_BYTES;
         }
-        release();
+        memory.release();
         if (stored == null) {
             engine = new PageEngine();
         }
@@ -221,7 +154,7 @@ public final class ShardStateMachine implements StateMachine {
             log.clear();
         }
         isDropped = true;
-        room.setReferenced(false);
+        memory.room().setReferenced(false);
         return dropsAll;
     }
 
@@ -232,8 +165,8 @@ public final class ShardStateMachine implements StateMachine {
 
     /** Frees memory of deleted values, and space on the disk. Returns whether some is left. Must not be called while a command is applied. */
     public boolean tidy(int maxSteps) {
-        countRest(0);
-        countFeed();
+        countRest();
+        memory.countFeed(log);
         return stored == null || isLoading ? engine.tidy(maxSteps) : stored.tidy(maxSteps);
     }
 
@@ -244,8 +177,7 @@ public final class ShardStateMachine implements StateMachine {
 
     /** The replica will be closed. Then it does not wait for a full or slow disk any more. Threads: any. */
     public void willClose() {
-        leave();
-        release();
+        memory.leave();
         if (stored != null) {
             stored.willClose();
         }
@@ -253,8 +185,7 @@ public final class ShardStateMachine implements StateMachine {
 
     /** Releases the files of a state machine whose Raft group could not be opened. */
     public void abandon() {
-        leave();
-        release();
+        memory.leave();
         if (stored != null) {
             stored.abandon();
         }
@@ -327,19 +258,14 @@ public final class ShardStateMachine implements StateMachine {
         if (stored != null) {
             stored.beginCommand();
         }
-        countRest(REST_GRAIN_BYTES);
-        boolean hasGrown = countedRest > checkedRest;
-        checkedRest = countedRest;
         if (entry.index() != log.lastIndex()) {
-            countFeed();
+            memory.countFeed(log);
         }
         boolean isLarge = command.length() > RequestHeap.LARGE_BYTES;
         try {
-            if (hasGrown) { // A leader with a larger heap may allow more results and scripts than fit here.
-                room.grew();
-            }
+            memory.checkRest(log);
             if (isLarge) {
-                room.countCommand((long) COPIES_OF_COMMAND * command.length());
+                memory.room().countCommand((long) COPIES_OF_COMMAND * command.length());
             }
             if (OldWrite.isOne(command)) {
                 return OldWrite.apply(command, engine);
@@ -351,7 +277,7 @@ public final class ShardStateMachine implements StateMachine {
             throw doesNotFit(e);
         } finally {
             if (isLarge) {
-                room.countCommand(0);
+                memory.room().countCommand(0);
             }
             onChange.run();
         }
@@ -372,7 +298,7 @@ public final class ShardStateMachine implements StateMachine {
     /** Returns the memory as soon as possible, so that no other replica is closed for it. */
     private StateDoesNotFit doesNotFit(NoRoomException cause) {
         neededBytes = cause.neededBytes();
-        release();
+        memory.release();
         return new StateDoesNotFit(String.valueOf(cause.getMessage()));
     }
 
@@ -400,7 +326,7 @@ public final class ShardStateMachine implements StateMachine {
             @Override
             public void close() {
                 frozen.close();
-                countRest(0);
+                countRest();
             }
         };
     }
@@ -421,8 +347,8 @@ public final class ShardStateMachine implements StateMachine {
         if (stored != null && loop != null && !loop.inLoop()) {
             engine = stored.engine(); // The replica is being opened, and may begin without a snapshot.
         } else {
-            setAbsent(Math.max(formerBytes, room.engineBytes()));
-            room.dropEngine();
+            memory.lacks(memory.room().engineBytes());
+            memory.room().dropEngine();
             engine = new PageEngine();
             isLoading = true;
         }
@@ -430,41 +356,29 @@ public final class ShardStateMachine implements StateMachine {
 
     @Override
     public Runnable load(InputStream in) throws IOException {
-        Runnable commands = log.read(in);
-        ReplicaRoom next = newRoom();
-        PageEngine loaded = stored == null ? load(in, next) : stored.load(in);
-        return () -> {
-            commands.run();
-            room.close();
-            room.setReferenced(false);
-            room = next;
-            countedRest = 0;
-            countedFrozen = 0;
-            countedFeed = 0;
-            engine = loaded;
-            isLoading = false;
-            setAbsent(0);
-            if (isReleased) {
-                release();
-            }
-            onChange.run();
-        };
-    }
-
-    private PageEngine load(InputStream in, ReplicaRoom next) throws IOException {
-        loadingRoom = next;
-        if (isReleased) {
-            next.close();
-        }
+        ReplicaRoom next = memory.beginLoad();
         try {
-            PageEngine loaded = new PageEngine(next);
-            loaded.load(in, FeatureLevel.own());
-            return loaded;
+            Runnable commands = log.read(in);
+            PageEngine loaded = stored == null ? load(in, next) : stored.load(in);
+            return () -> {
+                commands.run();
+                memory.endLoad(next);
+                engine = loaded;
+                isLoading = false;
+                countRest();
+                onChange.run();
+            };
         } catch (NoRoomException e) {
             throw doesNotFit(e);
         } catch (IOException | RuntimeException e) {
             next.close();
             throw e;
         }
+    }
+
+    private static PageEngine load(InputStream in, ReplicaRoom room) throws IOException {
+        PageEngine loaded = new PageEngine(room);
+        loaded.load(in, FeatureLevel.own());
+        return loaded;
     }
 }

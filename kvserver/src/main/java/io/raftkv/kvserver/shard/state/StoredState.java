@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.shard.state;
 
 import io.raftkv.kvserver.apply.CommandLog;
+import io.raftkv.kvserver.engine.NoRoomException;
 import io.raftkv.kvserver.engine.PageEngine;
 import io.raftkv.kvserver.engine.StoredEngine;
 import io.raftkv.protocol.FeatureLevel;
@@ -44,7 +45,13 @@ public final class StoredState implements DurableState {
         this.dataLoop = dataLoop;
         this.nowNanos = nowNanos;
         this.log = log;
-        this.stored = opener.open(in -> log.read(in).run());
+        this.stored = opener.open(in -> {
+            try {
+                log.read(in).run();
+            } catch (NoRoomException e) {
+                throw new IOException("the scripts do not fit: " + e.getMessage(), e);
+            }
+        });
         if (stored.engine().featureLevel() > FeatureLevel.own()) {
             stored.close();
             throw new IOException(

@@ -9,6 +9,7 @@ import io.raftkv.kvserver.command.hash.Hash;
 import io.raftkv.kvserver.command.script.ScriptCommands;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.script.ScriptCompiler;
 import io.raftkv.kvserver.script.Scripts;
 import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.FeatureLevel;
@@ -16,6 +17,7 @@ import io.raftkv.raft.Bytes;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.session.SessionCommand;
 import io.raftkv.resp.RespValue;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -130,7 +132,7 @@ public final class CommandLog {
     private Runnable onStops = () -> {};
 
     // The state outside the engine.
-    private volatile Scripts scripts = new Scripts();
+    private volatile Scripts scripts;
     private ReplicaChecksum checksum = new ReplicaChecksum();
     private final AtomicLong writeCount = new AtomicLong();
     private volatile Ownership ownership;
@@ -192,7 +194,12 @@ public final class CommandLog {
         this.longWork = longWork;
         this.writes = new WriteAttempts(longWork, this::save);
         this.arguments = new ArgumentRoom(longWork);
+        this.scripts = new Scripts(newCompiler());
         observers.add(feed);
+    }
+
+    private ScriptCompiler newCompiler() {
+        return new ScriptCompiler(longWork::countCompiler);
     }
 
     /** Saves what a transaction or a script may change outside the engine. */
@@ -412,7 +419,13 @@ public final class CommandLog {
                 difference = checksum.difference();
                 yield RespValue.ok();
             }
-            case LoggedCommand.SCRIPTS -> ScriptCommands.store(scripts, in.args(), level);
+            case LoggedCommand.SCRIPTS -> {
+                byte[][] args = in.args();
+                if (ScriptCommands.storesLong(args)) {
+                    longWork.leaveHome();
+                }
+                yield ScriptCommands.store(scripts, args, level);
+            }
             case LoggedCommand.TRANSACTION -> execution.transaction(database == 1, in.args(), length);
             case LoggedCommand.PIPELINE -> execution.pipeline(database == 1, in);
             case LoggedCommand.PARTS -> parts(entry, in.args(), allowance, engine);
@@ -493,7 +506,8 @@ public final class CommandLog {
                 : RespValue.array(RespValue.integer(removed - fields[0]), RespValue.integer(fields[0]));
     }
 
-    private void takeScripts(Scripts ofSource, int level) {
+    private void takeScripts(DataInputStream texts, int level) throws IOException {
+        Scripts ofSource = Scripts.read(texts.readInt(), texts, scripts.compiler());
         if (ownership.served().isEmpty()) {
             scripts = ofSource;
         } else if (Feature.SCRIPT_SEARCH.isIn(level)) {
@@ -637,7 +651,7 @@ public final class CommandLog {
 
     /** Begins with an empty state. */
     public void clear() {
-        load(LogState.empty(first));
+        load(LogState.empty(first, newCompiler()));
         ownership = first;
     }
 
@@ -647,7 +661,7 @@ public final class CommandLog {
      * @return a task that replaces the present state
      */
     public Runnable read(InputStream source) throws IOException {
-        LogState state = LogState.read(source, first);
+        LogState state = LogState.read(source, first, newCompiler());
         return () -> {
             load(state);
             own(state.ownership());
@@ -659,6 +673,7 @@ public final class CommandLog {
         countWrite();
         lastExecution = null; // It refers to the engine.
         checksum = state.checksum();
+        scripts.compiler().handOver();
         scripts = state.scripts();
         lastMicros = state.lastMicros();
         addedBytes = state.addedBytes();

@@ -469,6 +469,11 @@ sealed class Execution permits EarlyExecution, PartExecution {
         }
 
         @Override
+        public void expect(long steps) {
+            log.writes.countBeside(steps);
+        }
+
+        @Override
         public @Nullable Callee find(byte[] name) {
             return DataCommands.callee(name);
         }

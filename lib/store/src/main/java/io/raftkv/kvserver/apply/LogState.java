@@ -2,6 +2,7 @@ package io.raftkv.kvserver.apply;
 
 import io.raftkv.kvserver.command.feed.FeedHistory;
 import io.raftkv.kvserver.command.feed.FeedLog;
+import io.raftkv.kvserver.script.ScriptCompiler;
 import io.raftkv.kvserver.script.Scripts;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -38,7 +39,7 @@ record LogState(
     private static final int WITH_HISTORY = -7;
 
     /** Returns the state of a shard with an empty log. */
-    static LogState empty(Ownership first) {
+    static LogState empty(Ownership first, ScriptCompiler compiler) {
         return new LogState(
                 new ReplicaChecksum(),
                 WriteStops.NONE,
@@ -49,7 +50,7 @@ record LogState(
                 first,
                 0,
                 0,
-                new Scripts());
+                new Scripts(compiler));
     }
 
     /** Copies what later commands change. Threads: the loop of the shard. */
@@ -95,7 +96,7 @@ record LogState(
     }
 
     /** @param first the slots of the shard before its first entry */
-    static LogState read(InputStream source, Ownership first) throws IOException {
+    static LogState read(InputStream source, Ownership first, ScriptCompiler compiler) throws IOException {
         DataInputStream in = new DataInputStream(source);
         ReplicaChecksum sum = ReplicaChecksum.read(in);
         int part = in.readInt();
@@ -129,7 +130,7 @@ record LogState(
         }
         long micros = part == SECOND_VERSION ? in.readLong() : 0;
         long added = part == SECOND_VERSION ? in.readLong() : 0;
-        Scripts scripts = Scripts.read(part == SECOND_VERSION ? in.readInt() : part, in);
+        Scripts scripts = Scripts.read(part == SECOND_VERSION ? in.readInt() : part, in, compiler);
         return new LogState(sum, stops, readers, records, shared, open, slots, micros, added, scripts);
     }
 }

@@ -45,6 +45,13 @@ public interface LongWork {
      */
     default void countArguments(long bytes) {}
 
+    /**
+     * The compiler of scripts and its new code have so many bytes. Threads: also the one that loads a snapshot.
+     *
+     * @throws io.raftkv.kvserver.engine.NoRoomException if this server has less
+     */
+    default void countCompiler(long bytes) {}
+
     /** The long write has ended, after so many steps, and with at most so much memory. */
     default void end(long steps, long peakBytes) {}
 }

@@ -5,7 +5,7 @@ import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Position;
 import io.raftkv.kvserver.engine.Tx;
-import io.raftkv.kvserver.script.Scripts;
+import io.raftkv.kvserver.script.ScriptCompiler;
 import io.raftkv.protocol.SlotOwners;
 import io.raftkv.protocol.SlotRange;
 import io.raftkv.raft.EntryInfo;
@@ -36,10 +36,15 @@ final class SlotChanges {
     private final LongWork longWork;
     private final Consumer<Set<Key>> departed;
     private final ShardFeed feed;
-    private final Consumer<Scripts> scripts;
+    private final ScriptReader scripts;
     private final Consumer<WriteStops> stops;
     private final Ownership before;
     private final Footprints locked;
+
+    @FunctionalInterface
+    interface ScriptReader {
+        void read(DataInputStream texts) throws IOException;
+    }
 
     /**
      * @param departed receives keys that the shard serves no longer
@@ -54,7 +59,7 @@ final class SlotChanges {
             Footprints locked,
             Consumer<Set<Key>> departed,
             ShardFeed feed,
-            Consumer<Scripts> scripts,
+            ScriptReader scripts,
             Consumer<WriteStops> stops) {
         this.entry = entry;
         this.engine = engine;
@@ -108,6 +113,9 @@ final class SlotChanges {
     }
 
     private Ownership receive(DataInputStream in, boolean isLast, byte[][] args) throws IOException {
+        if (args.length > 3 && args[3].length >= ScriptCompiler.LONG_TEXT_BYTES) {
+            longWork.leaveHome();
+        }
         Ownership.BatchId id = SlotCodec.id(in);
         SlotRange slots = SlotCodec.range(in);
         KeyParts.Cursor from = SlotCodec.cursor(in);
@@ -131,8 +139,7 @@ final class SlotChanges {
             stops.accept(WriteStops.read(new DataInputStream(new ByteArrayInputStream(args[4]))));
         }
         if (args.length > 3 && args[3].length > 0) {
-            DataInputStream texts = new DataInputStream(new ByteArrayInputStream(args[3]));
-            scripts.accept(Scripts.read(texts.readInt(), texts));
+            scripts.read(new DataInputStream(new ByteArrayInputStream(args[3])));
         }
         return before.withIncoming(null).withOwners(before.owners().with(slots));
     }

@@ -25,6 +25,9 @@ public interface Calls {
     /** Precedes what must happen only once, such as a use of chance. It ends a try outside the log. */
     default void needsLog() {}
 
+    /** Announces steps that count only after the work. If they are many, the write begins again, away from the event loop. */
+    default void expect(long steps) {}
+
     /** Returns the command with a name in any case, or null if this build has none. It may be later than the entry. */
     @Nullable
     Callee find(byte[] name);

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.script;
 
+import io.raftkv.lua.LuaError;
 import io.raftkv.lua.LuaScript;
 import io.raftkv.protocol.Feature;
 import java.util.List;
@@ -46,7 +47,7 @@ public final class Library {
      * @param level the feature level of the entry
      * @param isChecked whether to refuse what Redis refuses. Libraries that an earlier release has accepted lack these checks
      */
-    static Library of(byte[] text, int level, boolean isChecked) throws ScriptException {
+    static Library of(byte[] text, int level, boolean isChecked, ScriptCompiler compiler) throws ScriptException {
         if (text.length > Script.MAX_BYTES) {
             throw new ScriptException("ERR a library of " + text.length + " bytes is longer than the limit of "
                     + Script.MAX_BYTES + " bytes");
@@ -62,8 +63,12 @@ public final class Library {
             throw new ScriptException(
                     "ERR Library names can only contain letters, numbers, or underscores(_) and must be at least one character long");
         }
-        LuaScript script = Script.compile(
-                shebang.code(text), Script.digestOf(text), "@user_function", "ERR Error compiling function: ");
+        LuaScript script;
+        try {
+            script = compiler.compile(shebang.code(text), Script.digestOf(text), "@user_function");
+        } catch (LuaError e) {
+            throw new ScriptException("ERR Error compiling function: " + e.getMessage());
+        }
         if (isChecked && Feature.LOAD_GLOBALS.isIn(level)) {
             // Only a trial: calls and snapshots cannot tell this library from an earlier one, and run both with all
             // globals.

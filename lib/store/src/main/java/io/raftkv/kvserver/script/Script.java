@@ -8,13 +8,12 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The text of a script, and what it is compiled to.
  *
- * <p>Threads: immutable, except that the loop of the shard compiles the script when it needs it.
+ * <p>Threads: immutable.
  */
 public final class Script {
     /** Longer texts would delay the other clients of the shard while they are compiled. */
@@ -28,7 +27,7 @@ public final class Script {
 
     private final String digest;
     private final byte[] text;
-    private @Nullable Compiled compiled;
+    private final Compiled compiled;
 
     /**
      * @param flags of the first line; null if it is no shebang
@@ -39,13 +38,29 @@ public final class Script {
         }
     }
 
-    Script(String digest, byte[] text) {
+    private Script(String digest, byte[] text, Compiled compiled) {
         this.digest = digest;
         this.text = text;
+        this.compiled = compiled;
     }
 
-    static Script of(byte[] text) {
-        return new Script(digestOf(text), text);
+    /** @throws ScriptException if the text is no valid script */
+    static Script of(byte[] text, ScriptCompiler compiler) throws ScriptException {
+        if (text.length > MAX_BYTES) {
+            throw new ScriptException(
+                    "ERR a script of " + text.length + " bytes is longer than the limit of " + MAX_BYTES + " bytes");
+        }
+        Shebang shebang = Shebang.of(text, false);
+        if (shebang.name() != null) {
+            throw new ScriptException("ERR Unknown lua shebang option: name=" + shebang.name());
+        }
+        String digest = digestOf(text);
+        try {
+            LuaScript code = compiler.compile(shebang.code(text), digest, "@user_script");
+            return new Script(digest, text, new Compiled(code, shebang.length() == 0 ? null : shebang.flags()));
+        } catch (LuaError e) {
+            throw new ScriptException("ERR Error compiling script (new function): " + e.getMessage());
+        }
     }
 
     /** Returns the SHA-1 of a text, which is the name of the script in Redis. */
@@ -60,7 +75,7 @@ public final class Script {
     /** Returns whether EVAL stores a text. Threads: any. */
     public static boolean compiles(byte[] text) {
         try {
-            of(text).compile();
+            of(text, ScriptCompiler.uncounted());
             return true;
         } catch (ScriptException invalid) {
             return false;
@@ -75,35 +90,12 @@ public final class Script {
         return text;
     }
 
-    /** Returns the code of a script that was compiled. */
     LuaScript code() {
-        return Objects.requireNonNull(compiled).script;
+        return compiled.script;
     }
 
-    /** @throws ScriptException if the text is no valid script */
-    Compiled compile() throws ScriptException {
-        if (compiled == null) {
-            if (text.length > MAX_BYTES) {
-                throw new ScriptException("ERR a script of " + text.length + " bytes is longer than the limit of "
-                        + MAX_BYTES + " bytes");
-            }
-            Shebang shebang = Shebang.of(text, false);
-            if (shebang.name() != null) {
-                throw new ScriptException("ERR Unknown lua shebang option: name=" + shebang.name());
-            }
-            compiled = new Compiled(
-                    compile(shebang.code(text), digest, "@user_script", "ERR Error compiling script (new function): "),
-                    shebang.length() == 0 ? null : shebang.flags());
-        }
+    Compiled compiled() {
         return compiled;
-    }
-
-    static LuaScript compile(byte[] code, String digest, String chunk, String errorPrefix) throws ScriptException {
-        try {
-            return SharedCode.compile(code, digest, chunk);
-        } catch (LuaError e) {
-            throw new ScriptException(errorPrefix + e.getMessage());
-        }
     }
 
     /**

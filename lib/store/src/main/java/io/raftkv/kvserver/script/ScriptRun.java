@@ -73,7 +73,7 @@ public final class ScriptRun {
      */
     public RespValue eval(Script script, List<byte[]> keys, List<byte[]> args, boolean isReadOnly)
             throws ScriptException {
-        Script.Compiled compiled = script.compile();
+        Script.Compiled compiled = script.compiled();
         mayWrite = !isReadOnly && !compiled.isReadOnly();
         LuaRun run = start(RedisLibrary.forScripts(Objects.requireNonNull(host).level()), compiled.flags());
         return reply(run, script.digest(), () -> {

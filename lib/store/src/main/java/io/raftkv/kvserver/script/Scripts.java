@@ -63,6 +63,16 @@ public final class Scripts {
     /** {@link #executed} at the last {@link #save}; null if nothing was added since. */
     private @Nullable Map<String, Script> saved;
 
+    private final ScriptCompiler compiler;
+
+    public Scripts(ScriptCompiler compiler) {
+        this.compiler = compiler;
+    }
+
+    public ScriptCompiler compiler() {
+        return compiler;
+    }
+
     /** Returns the script with a digest in hexadecimal digits, or null. */
     public @Nullable Script find(String digest) {
         Script script = loaded.get(digest);
@@ -83,8 +93,7 @@ public final class Scripts {
             return known;
         }
         compiledBytes += text.length;
-        Script script = Script.of(text);
-        script.compile();
+        Script script = Script.of(text, compiler);
         if (saved == null) {
             saved = new LinkedHashMap<>(executed);
         }
@@ -132,20 +141,21 @@ public final class Scripts {
         if (removed != null) {
             executedBytes -= removed.text().length;
             count(removed.code(), false);
+            compiler.dropped(removed.code());
         }
     }
 
     /** Stores a script until {@link #flush}. Returns its digest. */
     public String load(byte[] text) throws ScriptException {
-        Script script = Script.of(text);
-        if (!loaded.containsKey(script.digest())) {
-            script.compile();
+        String digest = Script.digestOf(text);
+        if (!loaded.containsKey(digest)) {
+            Script script = Script.of(text, compiler);
             reserve(text.length);
-            loaded.put(script.digest(), script);
+            loaded.put(digest, script);
             count(script.code(), true);
-            removeExecuted(script.digest());
+            removeExecuted(digest);
         }
-        return script.digest();
+        return digest;
     }
 
     private void reserve(long bytes) throws ScriptException {
@@ -176,7 +186,7 @@ public final class Scripts {
      * @return its name
      */
     public String loadLibrary(byte[] text, boolean replaces, int level) throws ScriptException {
-        return store(Library.of(text, level, false), replaces);
+        return store(Library.of(text, level, false, compiler), replaces);
     }
 
     /** Like {@link #loadLibrary}, with the checks that FUNCTION LOAD has at this level. */
@@ -191,7 +201,7 @@ public final class Scripts {
 
     /** Like {@link #loadLibrary}, and refuses what Redis refuses. */
     private String loadCheckedLibrary(byte[] text, boolean replaces, int level) throws ScriptException {
-        Library library = Library.of(text, level, true);
+        Library library = Library.of(text, level, true, compiler);
         Library old = replaced(library.name(), replaces);
         for (Library.Function function : library.functions()) {
             for (String other : spellings.getOrDefault(folded(function.name()), new TreeSet<>())) {
@@ -266,14 +276,14 @@ public final class Scripts {
      * @param policy FLUSH deletes all others before, REPLACE those with the same names, and APPEND none
      */
     public void restoreLibraries(byte[] payload, String policy, int level) throws ScriptException {
-        Scripts restored = new Scripts();
+        Scripts restored = new Scripts(compiler);
         restored.storedBytes = storedBytes;
         libraries.values().forEach(restored::add);
         if (policy.equals("FLUSH")) {
             restored.flushLibraries();
         }
         for (byte[] text : LibraryDump.read(payload, level)) {
-            Library library = Library.of(text, level, false);
+            Library library = Library.of(text, level, false, compiler);
             if (Feature.RESULTS_OF_REDIS_8_8.isIn(level)
                     && !policy.equals("REPLACE")
                     && restored.libraries.containsKey(library.name())) {
@@ -297,13 +307,10 @@ public final class Scripts {
 
     /** Deletes all function libraries. */
     public void flushLibraries() {
-        for (Library library : libraries.values()) {
+        for (Library library : List.copyOf(libraries.values())) {
+            remove(library);
             storedBytes -= library.weight();
-            count(library.script(), false);
         }
-        libraries.clear();
-        libraryOf.clear();
-        spellings.clear();
     }
 
     /** Returns the texts that SCRIPT LOAD has stored. */
@@ -328,7 +335,7 @@ public final class Scripts {
     }
 
     private void count(LuaScript code, boolean isAdded) {
-        if (!SharedCode.isShared(code)) {
+        if (!ScriptCompiler.isShared(code)) {
             codeHeapBytes += isAdded ? code.heapBytes() : -code.heapBytes();
             return;
         }
@@ -413,8 +420,8 @@ public final class Scripts {
      * @param loaded the first four bytes, which the caller has read
      * @throws IOException if the state is damaged
      */
-    public static Scripts read(int loaded, DataInputStream in) throws IOException {
-        Scripts scripts = new Scripts();
+    public static Scripts read(int loaded, DataInputStream in, ScriptCompiler compiler) throws IOException {
+        Scripts scripts = new Scripts(compiler);
         try {
             for (byte[] text : readTexts(loaded, in)) {
                 scripts.load(text);

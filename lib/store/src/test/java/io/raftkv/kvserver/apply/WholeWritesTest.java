@@ -1,12 +1,14 @@
 package io.raftkv.kvserver.apply;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftkv.access.MissingRight;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.Queued;
+import io.raftkv.kvserver.engine.NoRoomException;
 import io.raftkv.kvserver.engine.PageEngine;
 import io.raftkv.protocol.Feature;
 import io.raftkv.raft.ApplyElsewhere;
@@ -55,6 +57,7 @@ class WholeWritesTest {
         final boolean moves;
         boolean isAway;
         int longWrites;
+        long compilerRoom = Long.MAX_VALUE;
         final List<Long> argumentBytes = new ArrayList<>();
 
         Replica(boolean moves) {
@@ -71,6 +74,16 @@ class WholeWritesTest {
         @Override
         public void countArguments(long bytes) {
             argumentBytes.add(bytes);
+        }
+
+        @Override
+        public void countCompiler(long bytes) {
+            assertThat(isAway || !moves)
+                    .as("long texts are compiled away from the loop")
+                    .isTrue();
+            if (bytes > compilerRoom) {
+                throw new NoRoomException(bytes, compilerRoom);
+            }
         }
 
         @Override
@@ -351,6 +364,37 @@ class WholeWritesTest {
         assertThat(apply(CommandEncoder.pipelineOnce(
                         Feature.WHOLE_WRITES.level(), false, commands.subList(1, 3), LIMITS, 1, 2)))
                 .isEqualTo(RespValue.array(RespValue.integer(0), RespValue.integer(2)));
+    }
+
+    @Test
+    void eachWayToALongScriptAsksForTheMemoryOfTheCompiler() throws Exception {
+        level = Feature.KEPT_RESULTS.level();
+        String table = "return {" + "1,".repeat(50_000) + "}";
+        Replica small = new Replica(true);
+        small.compilerRoom = 2 << 20;
+        Queued eval = command("eval", table, "0");
+        for (Bytes write : List.of(
+                CommandEncoder.encode(eval.command(), level, eval.args(), LIMITS),
+                store("SCRIPT", "LOAD", table),
+                store("FUNCTION", "LOAD", "#!lua name=a\n" + table))) {
+            assertThatThrownBy(() -> small.apply(new EntryInfo(1, 0, 0), write)).isInstanceOf(NoRoomException.class);
+        }
+
+        for (int i = 0; i < 20; i++) { // Each of them would fit.
+            inPlace.log.scripts().load(("return {" + "1,".repeat(10_000 + i) + "}").getBytes(StandardCharsets.UTF_8));
+        }
+        assertThatThrownBy(() -> small.log.read(new ByteArrayInputStream(inPlace.state())))
+                .isInstanceOf(NoRoomException.class);
+        inPlace.log.scripts().flush();
+    }
+
+    private Bytes store(String... words) throws CommandException {
+        return CommandEncoder.scripts(
+                level,
+                Stream.of(words)
+                        .map(word -> word.getBytes(StandardCharsets.UTF_8))
+                        .toArray(byte[][]::new),
+                LIMITS);
     }
 
     @Test

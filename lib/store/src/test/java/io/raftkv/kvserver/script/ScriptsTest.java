@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.protocol.FeatureLevel;
 import java.lang.ref.WeakReference;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ScriptsTest {
-    private final Scripts scripts = new Scripts();
+    private final Scripts scripts = new Scripts(ScriptCompiler.uncounted());
 
     @Test
     void aFlushKeepsNoScriptInTheHeap() throws ScriptException {
@@ -45,12 +48,37 @@ class ScriptsTest {
 
     @Test
     void onlyLongTextsWithManyTokensReserveMemoryForTheCompiler() {
-        assertThat(SharedCode.bytesToCompile("1,".repeat(1_000).getBytes(UTF_8)))
+        assertThat(ScriptCompiler.bytesToCompile("1,".repeat(1_000).getBytes(UTF_8)))
                 .isZero();
-        assertThat(SharedCode.bytesToCompile("xä".repeat(100_000).getBytes(UTF_8)))
+        assertThat(ScriptCompiler.bytesToCompile("xä".repeat(100_000).getBytes(UTF_8)))
                 .isZero();
-        assertThat(SharedCode.bytesToCompile("1, ".repeat(100_000).getBytes(UTF_8)))
+        assertThat(ScriptCompiler.bytesToCompile("1, ".repeat(100_000).getBytes(UTF_8)))
                 .isBetween(12_000_000L, 13_000_000L);
+    }
+
+    @Test
+    void theCompilerCountsItsTreesAndThenOnlyTheCode() throws ScriptException {
+        List<Long> counts = new ArrayList<>();
+        Scripts counted = new Scripts(new ScriptCompiler(counts::add));
+
+        counted.load(("f(function() return {" + "2,".repeat(5_000) + "} end) ")
+                .repeat(20)
+                .getBytes(UTF_8));
+        assertThat(Collections.max(counts)).isBetween(1_500_000L, 2_000_000L);
+        assertThat(counts).endsWith(counted.sharedCode().get(0).heapBytes());
+
+        counted.compiler().handOver();
+        assertThat(counts).endsWith(0L);
+    }
+
+    @Test
+    void aRestoreReservesByItsTexts() throws ScriptException {
+        String text = "#!lua name=a\nredis.register_function('f', function() return {" + "1,".repeat(50_000) + "} end)";
+        scripts.loadLibrary(text.getBytes(UTF_8), false, FeatureLevel.NEWEST);
+
+        assertThat(LibraryDump.bytesToRestore(LibraryDump.write(scripts.libraries()), 2))
+                .isBetween(7_000_000L, 7_100_000L);
+        assertThat(LibraryDump.bytesToRestore("damaged".getBytes(UTF_8), 2)).isZero();
     }
 
     private WeakReference<Script> execute(String text) throws ScriptException {

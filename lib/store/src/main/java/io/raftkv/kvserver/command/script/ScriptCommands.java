@@ -14,8 +14,10 @@ import io.raftkv.kvserver.command.ScriptCaller;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.LimitException;
 import io.raftkv.kvserver.engine.Meter;
+import io.raftkv.kvserver.engine.NoRoomException;
 import io.raftkv.kvserver.script.EarlyScripts;
 import io.raftkv.kvserver.script.Script;
+import io.raftkv.kvserver.script.ScriptCompiler;
 import io.raftkv.kvserver.script.ScriptException;
 import io.raftkv.kvserver.script.ScriptHost;
 import io.raftkv.kvserver.script.ScriptRun;
@@ -105,6 +107,9 @@ public final class ScriptCommands {
                 throw new CommandException(NO_SCRIPT);
             } else if (script == null) {
                 args.calls().needsLog();
+                if (args.get(1).length >= ScriptCompiler.LONG_TEXT_BYTES && args.has(Feature.KEPT_RESULTS)) {
+                    args.calls().expect(args.get(1).length / COMPILED_BYTES_PER_STEP);
+                }
                 script = scripts.execute(args.get(1));
             }
             List<byte[]> all = List.of(args.all());
@@ -168,11 +173,20 @@ public final class ScriptCommands {
             return change(scripts, args, level);
         } catch (ScriptException e) {
             return RespValue.error(String.valueOf(e.getMessage()));
+        } catch (NoRoomException e) {
+            throw e; // Other replicas may have the room.
         } catch (RuntimeException e) {
             // A defect. It has the same effect on all replicas, and would stop the shard for good.
             LOG.error("the scripts could not be changed; the client receives an error", e);
             return RespValue.error("ERR the scripts could not be changed, see the log of the server");
         }
+    }
+
+    /** Returns whether {@link #store} may take too long for an event loop. The texts of a dump can be compressed. */
+    public static boolean storesLong(byte[][] args) {
+        return args.length > 3
+                && (args[args.length - 1].length >= ScriptCompiler.LONG_TEXT_BYTES
+                        || Args.option(args[2]).equals("RESTORE"));
     }
 
     private static RespValue change(Scripts scripts, byte[][] args, int level) throws ScriptException {
