@@ -153,6 +153,19 @@ class DurableStateTest {
     }
 
     @Test
+    void aFounderWithoutEntriesOpensAnEmptySnapshot() throws IOException {
+        Node node = start(1, diskText(1), 1, 2, 3);
+        var opened = node.group(GROUP).openSnapshot().toCompletableFuture();
+        nodes.until("the call ends", opened::isDone);
+        assertThat(opened).isCompleted();
+        opened.join().close();
+
+        losePower(node);
+        List<Node> all = List.of(start(1, diskText(1)), start(2, diskText(2), 1, 2, 3));
+        nodes.until("one leads", () -> all.stream().anyMatch(each -> each.leads(GROUP)));
+    }
+
+    @Test
     void aRestartAppliesOnlyTheCommandsThatTheStateLacks() throws IOException {
         DiskText before = diskText(1);
         Node node = start(1, before, 1);

@@ -15,9 +15,6 @@ import java.util.List;
  * <p>Threads: any; this class has no state.
  */
 public final class LibraryDump {
-    /** The code of a text keeps up to this part of the memory of the compiler. */
-    private static final int CODE_PART = 4;
-
     private LibraryDump() {}
 
     public static byte[] write(Collection<Library> libraries) {
@@ -31,28 +28,6 @@ public final class LibraryDump {
             out.string(library.text());
         }
         return out == null ? DumpOutput.empty() : out.finish();
-    }
-
-    /**
-     * Returns the memory to reserve while so many shards restore a payload. Its texts may be compressed, so its length says little.
-     */
-    public static long bytesToRestore(byte[] payload, int shards) {
-        long textBytes = 0;
-        long mostToCompile = 0;
-        long allToCompile = 0;
-        try {
-            DumpInput in = new DumpInput(payload);
-            while (!in.isAtEnd() && in.type() == RdbCode.LIBRARY) {
-                byte[] text = in.string(Script.MAX_BYTES);
-                long toCompile = ScriptCompiler.bytesToCompile(text);
-                textBytes += text.length;
-                mostToCompile = Math.max(mostToCompile, toCompile);
-                allToCompile += toCompile;
-            }
-        } catch (BadDumpException e) { // The shards refuse it too, but first they read what they can.
-            return shards * (e.isTooLarge() ? DumpInput.MAX_HEAP_BYTES : textBytes);
-        }
-        return shards * Scripts.heapBytes(textBytes, 1) + mostToCompile + (allToCompile - mostToCompile) / CODE_PART;
     }
 
     /** Returns the texts of the libraries. */
