@@ -149,6 +149,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
 
     /** The same, for the compiler of scripts and its new code. */
     public synchronized void countCompiler(long bytes) {
+        memory.compilingBytes.addAndGet((isClosed ? 0 : bytes) - compiler.bytes());
         count(compiler, bytes);
     }
 
@@ -249,7 +250,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
         longWrite.set(0);
         command.set(0);
         arguments.set(0);
-        compiler.set(0);
+        countCompiler(0);
         results.set(0);
         isClosed = true;
         notifyAll();

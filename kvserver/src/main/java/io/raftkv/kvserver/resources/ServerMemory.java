@@ -63,6 +63,8 @@ public final class ServerMemory {
     final Account data;
 
     final SharedScripts sharedScripts;
+    /** The part of {@link #longWrites} that compilers of scripts have. */
+    final AtomicLong compilingBytes = new AtomicLong();
 
     /** The records of the change feed. */
     final Account feed;
@@ -229,12 +231,18 @@ public final class ServerMemory {
 
     /** Returns by how much lasting memory can grow, whatever {@code maxmemory} is. May be negative. */
     private long roomBytes() {
-        return ledger.lastingFreeBytes() - workBytes;
+        return ledger.lastingFreeBytes() - keptFreeBytes();
+    }
+
+    /** A restart compiles the stored scripts again, perhaps after all other shards have loaded their data. */
+    private long keptFreeBytes() {
+        return Math.max(workBytes, sharedScripts.compilerBytes());
     }
 
     /** Like {@link #roomBytes}, beside the requests that have reserved more than the room for work. */
     private long unreservedBytes() {
-        return ledger.lastingFreeBytes() - Math.max(workBytes, ledger.borrowedBytes(Kind.RESERVED) - workBytes / 2);
+        return ledger.lastingFreeBytes()
+                - Math.max(keptFreeBytes(), ledger.borrowedBytes(Kind.RESERVED) - workBytes / 2);
     }
 
     /** Returns the heap that eviction should free now; negative if none. Neither old pages nor unknown memory raise it. */
@@ -356,7 +364,9 @@ public final class ServerMemory {
     }
 
     private long unusedBytes() {
-        long requests = RequestHeap.ofReceiver(ledger.borrowedBytes(Kind.RESERVED));
+        // A compiler uses what its request has reserved.
+        long inCompilers = Math.min(compilingBytes.get(), heldRequests.usedBytes());
+        long requests = RequestHeap.ofReceiver(Math.max(0, ledger.borrowedBytes(Kind.RESERVED) - inCompilers));
         long others = passingBytes() + ledger.borrowedBytes(Kind.CACHE) + requests;
         return ledger.lastingFreeBytes() - others;
     }

@@ -14,6 +14,7 @@ import java.util.Map;
 final class SharedScripts {
     private final Map<LuaScript, Integer> holders = new HashMap<>();
     private final Tab tab;
+    private volatile long compilerBytes;
 
     SharedScripts(Tab tab) {
         this.tab = tab;
@@ -25,5 +26,14 @@ final class SharedScripts {
         before.forEach(script -> holders.merge(script, -1, Integer::sum));
         holders.values().removeIf(count -> count == 0);
         tab.set(holders.keySet().stream().mapToLong(LuaScript::heapBytes).sum());
+        compilerBytes = holders.keySet().stream()
+                .mapToLong(LuaScript::compilerBytes)
+                .max()
+                .orElse(0);
+    }
+
+    /** Returns the room to compile any of these scripts again. */
+    long compilerBytes() {
+        return compilerBytes;
     }
 }

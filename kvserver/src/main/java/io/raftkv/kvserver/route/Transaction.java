@@ -4,6 +4,7 @@ import io.raftkv.kvserver.apply.CallCounts;
 import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.kvserver.command.script.ScriptRights;
+import io.raftkv.kvserver.script.ScriptHeap;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.RespValue;
@@ -26,8 +27,8 @@ public final class Transaction {
     public RequestSize total = RequestSize.EMPTY;
     /** Approximate memory of {@link #commands} and {@link #messages}. */
     public long heapBytes;
-    /** The memory to compile the longest script. */
-    public long compilerBytes;
+    /** What EXEC reserves for the new scripts among the commands. */
+    public ScriptHeap scripts = ScriptHeap.NONE;
     /** Whether a command was refused. Then EXEC fails. */
     public boolean isBroken;
 

@@ -5,9 +5,7 @@ import io.raftkv.kvserver.pubsub.PubSub;
 import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.Transaction;
-import io.raftkv.kvserver.script.LibraryDump;
-import io.raftkv.kvserver.script.ScriptCompiler;
-import io.raftkv.kvserver.script.Scripts;
+import io.raftkv.kvserver.script.ScriptHeap;
 import io.raftkv.ledger.Account;
 import io.raftkv.ledger.Claim;
 import io.raftkv.resp.CommandHandler;
@@ -68,8 +66,8 @@ final class MemoryGate implements CommandHandler {
     }
 
     private @Nullable Need needOf(@Nullable Transaction transaction, byte[][] args) {
-        long toCompile = bytesToCompile(args);
-        if (transaction == null && toCompile == 0 && KEEPING.get(args[0]) == null) {
+        boolean mayBeLongScript = args.length > 2 && args[1].length > FREE_BYTES;
+        if (transaction == null && !mayBeLongScript && KEEPING.get(args[0]) == null) {
             return null;
         }
         String name = CommandSpec.lowerCase(args[0]);
@@ -77,13 +75,13 @@ final class MemoryGate implements CommandHandler {
             // The queued commands are the first copy.
             RequestSize total = transaction.total;
             long bytes =
-                    RequestHeap.of(total.bytes(), total.arguments()) - total.heapBytes() + transaction.compilerBytes;
+                    RequestHeap.of(total.bytes(), total.arguments()) - total.heapBytes() + transaction.scripts.bytes();
             return bytes <= FREE_BYTES || transaction.isBroken ? null : new Need(memory.heldRequests, bytes, true);
         }
         RequestSize size = RequestSize.of(args);
         if (transaction != null) {
             boolean isQueued = TransactionCommands.isQueued(name) && !transaction.isBroken;
-            transaction.compilerBytes = Math.max(transaction.compilerBytes, toCompile);
+            transaction.scripts = transaction.scripts.plus(scriptsOf(name, args));
             return isQueued ? new Need(memory.transactions, size.heapBytes(), false) : null;
         }
         return switch (name) {
@@ -94,36 +92,24 @@ final class MemoryGate implements CommandHandler {
                         false);
             case "subscribe", "psubscribe", "ssubscribe" ->
                 new Need(memory.subscriptions, size.bytes() + PubSub.NAME_BYTES * size.arguments(), false);
-            case "script", "function" -> // Each shard stores the text.
-                switch (args.length > 2 ? CommandSpec.lowerCase(args[1]) : "") {
-                    case "load" ->
-                        new Need(
-                                memory.heldRequests,
-                                replicas.getAsInt() * Scripts.heapBytes(size.bytes(), 1) + toCompile,
-                                true);
-                    case "restore" ->
-                        new Need(
-                                memory.heldRequests,
-                                LibraryDump.bytesToRestore(args[2], Math.max(1, replicas.getAsInt())),
-                                true);
-                    default -> null;
-                };
-            default -> new Need(memory.heldRequests, toCompile, true);
+            default -> {
+                long bytes = scriptsOf(name, args).bytes();
+                yield bytes == 0 ? null : new Need(memory.heldRequests, bytes, true);
+            }
         };
     }
 
-    private static long bytesToCompile(byte[][] args) {
-        byte[] last = args[args.length - 1];
-        if (args.length < 3 || Math.max(args[1].length, last.length) <= FREE_BYTES) {
-            return 0;
-        }
-        byte[] text =
-                switch (CommandSpec.lowerCase(args[0])) {
-                    case "eval", "eval_ro" -> args[1];
-                    case "script", "function" -> last;
-                    default -> null;
+    private ScriptHeap scriptsOf(String name, byte[][] args) {
+        return switch (args.length > 2 ? name : "") {
+            case "eval", "eval_ro" -> ScriptHeap.toRun(args[1]);
+            case "script", "function" ->
+                switch (CommandSpec.lowerCase(args[1])) {
+                    case "load" -> ScriptHeap.toStore(args[args.length - 1], replicas.getAsInt());
+                    case "restore" -> ScriptHeap.toRestore(args[2], replicas.getAsInt());
+                    default -> ScriptHeap.NONE;
                 };
-        return text == null ? 0 : ScriptCompiler.bytesToCompile(text);
+            default -> ScriptHeap.NONE;
+        };
     }
 
     private void await(Need need, Claim claim, byte[][] args, Reply reply) {

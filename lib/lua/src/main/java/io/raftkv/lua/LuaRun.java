@@ -414,6 +414,6 @@ public final class LuaRun {
         budget.allocate((long) text.length * COMPILER_BYTES + chunk.length());
         budget.allocateLive(PROTOTYPE_BYTES);
         Ballast code = new Ballast(PROTOTYPE_BYTES + (long) text.length * CODE_BYTES + chunk.length());
-        return new Closure(Parser.parse(text, chunk, inBudget -> {}), new Cell[0], code);
+        return new Closure(Parser.parse(text, chunk, new TreeSize(inBudget -> {})), new Cell[0], code);
     }
 }

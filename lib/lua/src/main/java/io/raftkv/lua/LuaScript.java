@@ -13,8 +13,10 @@ public final class LuaScript {
 
     final Prototype prototype;
     private final long heapBytes;
+    private final long compilerBytes;
 
-    private LuaScript(Prototype prototype) {
+    private LuaScript(Prototype prototype, long compilerBytes) {
+        this.compilerBytes = compilerBytes;
         this.prototype = prototype;
         this.heapBytes = prototype.heapBytes();
     }
@@ -35,14 +37,20 @@ public final class LuaScript {
      * @param memory receives the approximate memory of the compiler while that grows. It may throw to end the work
      */
     public static LuaScript compile(byte[] text, String chunk, LongConsumer memory) {
-        Prototype prototype = Parser.parse(text, chunk, memory);
+        TreeSize size = new TreeSize(memory);
+        Prototype prototype = Parser.parse(text, chunk, size);
         share(prototype);
-        return new LuaScript(prototype);
+        return new LuaScript(prototype, size.peakBytes());
     }
 
     /** Returns the approximate memory of the compiled code. */
     public long heapBytes() {
         return heapBytes;
+    }
+
+    /** Returns the most memory that the compiler has reported for this script. */
+    public long compilerBytes() {
+        return compilerBytes;
     }
 
     private static void share(Prototype prototype) {

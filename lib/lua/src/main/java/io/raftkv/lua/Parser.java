@@ -8,7 +8,6 @@ import io.raftkv.lua.Syntax.Scope;
 import io.raftkv.lua.Syntax.Statement;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,8 +34,8 @@ final class Parser {
     }
 
     /** Compiles a script. Throws a {@link LuaError} with the message of Lua 5.1 if its syntax is wrong. */
-    static Prototype parse(byte[] text, String chunk, LongConsumer memory) {
-        Parser parser = new Parser(text, chunk, new TreeSize(memory));
+    static Prototype parse(byte[] text, String chunk, TreeSize size) {
+        Parser parser = new Parser(text, chunk, size);
         parser.lexer.next();
         Block body = parser.block();
         parser.expect(Token.EOF);

@@ -27,6 +27,10 @@ final class TreeSize {
         }
     }
 
+    long peakBytes() {
+        return reportedBytes;
+    }
+
     long tokens() {
         return tokens;
     }

@@ -106,6 +106,18 @@ class ShardStateMachineTest {
         assertThat(memory.dataBytes()).isLessThan(50_000);
     }
 
+    @Test
+    void dataLeaveTheRoomToCompileAStoredScriptAgain() throws ScriptException {
+        long before = memory.dataLimit();
+        first.scripts().load(("return {" + "1,".repeat(100_000) + "}").getBytes(UTF_8));
+        first.tidy(1);
+        assertThat(memory.dataLimit()).isLessThan(before - 8_000_000);
+
+        first.scripts().flush();
+        first.tidy(1);
+        assertThat(memory.dataLimit()).isEqualTo(before);
+    }
+
     private long allowedBytes() {
         return memory.allowance(memory.state(), 0, 0).bytes();
     }

@@ -2,6 +2,7 @@ package io.raftkv.kvserver.script;
 
 import io.raftkv.lua.LuaScript;
 import java.util.Map;
+import java.util.Optional;
 import java.util.WeakHashMap;
 import java.util.function.LongConsumer;
 
@@ -16,16 +17,16 @@ public final class ScriptCompiler {
     public static final int LONG_TEXT_BYTES = 48 << 10;
 
     /** Each shard has its own copy of smaller code. */
-    private static final long LEAST_BYTES = 256 << 10;
-    /** So many tokens fit into the room that a server leaves for work. */
-    private static final int FREE_TOKENS = 1 << 16;
+    static final long SHARED_BYTES = 256 << 10;
 
-    /** Under its lock, one long text is compiled at a time. */
     private static final Map<LuaScript, Source> KNOWN = new WeakHashMap<>();
+    /** Under this lock, the shards compile one long text at a time. */
+    private static final Object SHARDS_TURN = new Object();
 
     private record Source(String digest, String chunk) {}
 
     private final LongConsumer memory;
+    private final Object turn;
     /** The code that was compiled since the last {@link #handOver}. */
     private long newBytes;
 
@@ -33,45 +34,58 @@ public final class ScriptCompiler {
 
     /** @param memory receives the bytes of the compiler and of new code. It throws if the heap lacks them */
     public ScriptCompiler(LongConsumer memory) {
-        this.memory = memory;
+        this(memory, SHARDS_TURN);
     }
 
-    /** Returns a compiler whose memory nobody counts. */
+    private ScriptCompiler(LongConsumer memory, Object turn) {
+        this.memory = memory;
+        this.turn = turn;
+    }
+
+    /** Returns a compiler whose memory nobody counts, and which waits for no shard. */
     public static ScriptCompiler uncounted() {
-        return new ScriptCompiler(bytes -> {});
+        return new ScriptCompiler(bytes -> {}, new Object());
     }
 
     LuaScript compile(byte[] text, String digest, String chunk) {
-        if (text.length < LONG_TEXT_BYTES) {
-            return compileNew(text, chunk);
-        }
         Source source = new Source(digest, chunk);
-        synchronized (KNOWN) {
-            for (Map.Entry<LuaScript, Source> known : KNOWN.entrySet()) {
-                if (known.getValue().equals(source)) {
-                    return known.getKey();
-                }
-            }
-            LuaScript script = compileNew(text, chunk);
-            if (isShared(script)) {
-                KNOWN.put(script, source);
-            }
-            return script;
+        if (text.length < LONG_TEXT_BYTES) {
+            return compileNew(text, source);
+        }
+        synchronized (turn) {
+            return find(source).orElseGet(() -> compileNew(text, source));
         }
     }
 
-    private LuaScript compileNew(byte[] text, String chunk) {
+    private LuaScript compileNew(byte[] text, Source source) {
         try {
-            LuaScript script = LuaScript.compile(text, chunk, bytes -> report(newBytes + bytes));
-            newBytes += script.heapBytes();
-            return script;
+            LuaScript script = LuaScript.compile(text, source.chunk, bytes -> report(newBytes + bytes));
+            LuaScript kept = isShared(script) ? share(script, source) : script;
+            newBytes += kept == script ? script.heapBytes() : 0;
+            return kept;
         } finally {
             report(newBytes);
         }
     }
 
+    private static synchronized Optional<LuaScript> find(Source source) {
+        for (Map.Entry<LuaScript, Source> known : KNOWN.entrySet()) {
+            if (known.getValue().equals(source)) {
+                return Optional.of(known.getKey());
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Returns the equal code of another shard, if there is one. */
+    private static synchronized LuaScript share(LuaScript script, Source source) {
+        LuaScript kept = find(source).orElse(script);
+        KNOWN.put(kept, source);
+        return kept;
+    }
+
     private void report(long bytes) {
-        if (hasReported || bytes >= LEAST_BYTES) {
+        if (hasReported || bytes >= SHARED_BYTES) {
             hasReported = bytes > 0;
             memory.accept(bytes);
         }
@@ -89,21 +103,6 @@ public final class ScriptCompiler {
     }
 
     static boolean isShared(LuaScript script) {
-        return script.heapBytes() >= LEAST_BYTES;
-    }
-
-    /** Returns the memory to reserve while a text is compiled. Each word and each sign counts as a token, also within a string. */
-    public static long bytesToCompile(byte[] text) {
-        if (text.length <= FREE_TOKENS || text.length > Script.MAX_BYTES) {
-            return 0;
-        }
-        long tokens = 0;
-        boolean wasInWord = false;
-        for (byte next : text) {
-            boolean isInWord = next < 0 || Character.isLetterOrDigit(next);
-            tokens += (isInWord ? !wasInWord : next > ' ') ? 1 : 0;
-            wasInWord = isInWord;
-        }
-        return tokens <= FREE_TOKENS ? 0 : LuaScript.TOKEN_BYTES * tokens;
+        return script.heapBytes() >= SHARED_BYTES;
     }
 }

@@ -35,7 +35,6 @@ public final class Scripts {
     /** The bytes of all texts that SCRIPT LOAD and FUNCTION LOAD may store. */
     private static final long MAX_STORED_BYTES = 16 << 20;
 
-    private static final long HEAP_PER_BYTE = 3;
     private static final long HEAP_PER_SCRIPT = 300;
 
     /** By digest, in the order in which they were loaded. */
@@ -355,11 +354,6 @@ public final class Scripts {
     /** Returns the approximate memory of the scripts and their compiled forms, without {@link #sharedCode}. */
     public long heapBytes() {
         return bytes() + codeHeapBytes + HEAP_PER_SCRIPT * size();
-    }
-
-    /** Returns the usual memory of so many scripts, whose texts have so many bytes. */
-    public static long heapBytes(long textBytes, int count) {
-        return HEAP_PER_BYTE * textBytes + HEAP_PER_SCRIPT * count;
     }
 
     /** Returns the number of scripts. */

@@ -3,11 +3,14 @@ package io.raftkv.kvserver.script;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftkv.lua.LuaScript;
 import io.raftkv.protocol.FeatureLevel;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class ScriptsTest {
@@ -48,11 +51,10 @@ class ScriptsTest {
 
     @Test
     void onlyLongTextsWithManyTokensReserveMemoryForTheCompiler() {
-        assertThat(ScriptCompiler.bytesToCompile("1,".repeat(1_000).getBytes(UTF_8)))
+        assertThat(ScriptHeap.toRun("1,".repeat(1_000).getBytes(UTF_8)).bytes()).isZero();
+        assertThat(ScriptHeap.toRun("xä".repeat(100_000).getBytes(UTF_8)).bytes())
                 .isZero();
-        assertThat(ScriptCompiler.bytesToCompile("xä".repeat(100_000).getBytes(UTF_8)))
-                .isZero();
-        assertThat(ScriptCompiler.bytesToCompile("1, ".repeat(100_000).getBytes(UTF_8)))
+        assertThat(ScriptHeap.toRun("1, ".repeat(100_000).getBytes(UTF_8)).bytes())
                 .isBetween(12_000_000L, 13_000_000L);
     }
 
@@ -76,9 +78,29 @@ class ScriptsTest {
         String text = "#!lua name=a\nredis.register_function('f', function() return {" + "1,".repeat(50_000) + "} end)";
         scripts.loadLibrary(text.getBytes(UTF_8), false, FeatureLevel.NEWEST);
 
-        assertThat(LibraryDump.bytesToRestore(LibraryDump.write(scripts.libraries()), 2))
-                .isBetween(7_000_000L, 7_100_000L);
-        assertThat(LibraryDump.bytesToRestore("damaged".getBytes(UTF_8), 2)).isZero();
+        assertThat(ScriptHeap.toRestore(LibraryDump.write(scripts.libraries()), 2)
+                        .bytes())
+                .isBetween(7_100_000L, 7_200_000L);
+        assertThat(ScriptHeap.toRestore("damaged".getBytes(UTF_8), 2).bytes()).isZero();
+    }
+
+    @Test
+    void aLoadReservesWhatAllShardsKeepAtAnyLength() throws ScriptException {
+        for (int statements = 50; statements < 10_000; statements *= 2) {
+            byte[] text = "a=b+b+b+b+b+b+b+b+b+b ".repeat(statements).getBytes(UTF_8);
+            Set<LuaScript> shared = new HashSet<>();
+            long kept = 0;
+            for (int shard = 0; shard < 16; shard++) {
+                Scripts ofShard = new Scripts(ScriptCompiler.uncounted());
+                ofShard.load(text);
+                shared.addAll(ofShard.sharedCode());
+                kept += ofShard.heapBytes();
+            }
+            kept += shared.stream().mapToLong(LuaScript::heapBytes).sum();
+            assertThat(ScriptHeap.toStore(text, 16).bytes())
+                    .as("%d bytes", text.length)
+                    .isGreaterThan(kept);
+        }
     }
 
     private WeakReference<Script> execute(String text) throws ScriptException {
