@@ -6,6 +6,7 @@ import io.raftkv.raft.sim.checks.LinearizabilityChecker;
 import io.raftkv.raft.sim.world.SimWorld;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -42,6 +43,9 @@ class KeyspaceHistory implements Model<KeyspaceHistory.Call> {
     private final List<Operation<Call>> operations = new ArrayList<>();
     /** A write on a lost connection may take effect after later calls of its client. */
     private final Set<Call> late = new HashSet<>();
+
+    /** The calls whose replies have each word. */
+    private final Map<String, List<Call>> witnesses = new HashMap<>();
 
     /** @param ordersByKey whether only the commands of each key keep their order in a pipeline */
     KeyspaceHistory(SimWorld world, boolean ordersByKey) {
@@ -90,10 +94,7 @@ class KeyspaceHistory implements Model<KeyspaceHistory.Call> {
     /** Returns whether a reply has the value of this SET. The search would be too long if all other calls could be late too. */
     private boolean isShown(Call call) {
         String[] words = call.commands.get(0).split(" ", -1);
-        return words[0].equals("SET")
-                && operations.stream()
-                        .anyMatch(one -> List.of(one.result().toString().split("[\\[\\], ]"))
-                                .contains(words[2]));
+        return words[0].equals("SET") && witnesses.containsKey(words[2]);
     }
 
     /** Drops a call that was never executed. */
@@ -108,6 +109,11 @@ class KeyspaceHistory implements Model<KeyspaceHistory.Call> {
     void check() {
         operations.removeIf(
                 one -> !one.isKnown() && one.input().commands.stream().allMatch(text -> text.matches("M?GET .*")));
+        for (Operation<Call> one : operations) {
+            for (String word : one.result().toString().split("[\\[\\], ]", -1)) {
+                witnesses.computeIfAbsent(word, first -> new ArrayList<>()).add(one.input());
+            }
+        }
         late.removeIf(call -> !isShown(call));
         LinearizabilityChecker.check(operations, this).ifPresent(violation -> {
             throw world.failure("strict serializability: " + violation);
@@ -141,6 +147,19 @@ class KeyspaceHistory implements Model<KeyspaceHistory.Call> {
         lines.forEach(line -> places.put(line, call.place));
         return new Step(
                 new State(values, places, state.flushes + (call.commands.contains("FLUSHDB") ? 1 : 0)), results);
+    }
+
+    /** Each value is written once. So no reply has it after it is gone. */
+    @Override
+    public List<Call> mustPrecede(Call call, Object before, Object after) {
+        if (before == null) {
+            return List.of();
+        }
+        return ((State) before)
+                .values.values().stream()
+                        .filter(value -> !((State) after).values.containsValue(value))
+                        .flatMap(value -> witnesses.getOrDefault(value, List.of()).stream())
+                        .toList();
     }
 
     /** Returns the names of the lines in which a call must keep its place. */

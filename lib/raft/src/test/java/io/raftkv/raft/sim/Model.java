@@ -34,4 +34,12 @@ public interface Model<I> {
     default List<Operation<I>> relevant(List<Operation<I>> ofOneKey) {
         return ofOneKey;
     }
+
+    /**
+     * Returns requests whose known results are impossible after a step. The check takes that step only after them, which makes it faster.
+     * A wrong answer can cause a false alarm, but hides no violation.
+     */
+    default List<I> mustPrecede(I input, Object before, Object after) {
+        return List.of();
+    }
 }

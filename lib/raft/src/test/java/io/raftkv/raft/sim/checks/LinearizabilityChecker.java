@@ -11,6 +11,7 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -35,6 +36,9 @@ public final class LinearizabilityChecker<I> {
     private final Node head;
     private final BitSet linearized = new BitSet();
     private final Set<Visited> visited = new HashSet<>();
+    /** The number of the operation for each input with a known result. */
+    private final Map<I, Integer> numbers = new IdentityHashMap<>();
+
     private int knownLeft;
     /** The latest return for which the search has found no place. */
     private Node obstacle;
@@ -44,6 +48,11 @@ public final class LinearizabilityChecker<I> {
         this.operations = operations;
         this.knownLeft = (int) operations.stream().filter(Operation::isKnown).count();
         this.head = link(operations);
+        for (int i = 0; i < operations.size(); i++) {
+            if (operations.get(i).isKnown()) {
+                numbers.put(operations.get(i).input(), i);
+            }
+        }
     }
 
     /** Returns a description of the violation, or empty if the history is linearizable. */
@@ -150,7 +159,17 @@ public final class LinearizabilityChecker<I> {
         boolean fits = operation.isKnown()
                 ? Objects.equals(operation.result(), step.result())
                 : !Objects.equals(step.state(), state);
-        return fits ? step : null;
+        return fits && !isTooEarly(node, state, step.state()) ? step : null;
+    }
+
+    private boolean isTooEarly(Node node, Object before, Object after) {
+        for (I earlier : model.mustPrecede(operations.get(node.operation).input(), before, after)) {
+            Integer number = numbers.get(earlier);
+            if (number != null && number != node.operation && !linearized.get(number)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private boolean remember(Node node, Object state) {
