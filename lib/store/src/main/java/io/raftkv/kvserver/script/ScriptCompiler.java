@@ -42,7 +42,7 @@ public final class ScriptCompiler {
         this.turn = turn;
     }
 
-    /** Returns a compiler whose memory nobody counts, and which waits for no shard. */
+    /** Returns a compiler for use outside the shards. It reports no memory, and does not take their lock. */
     public static ScriptCompiler uncounted() {
         return new ScriptCompiler(bytes -> {}, new Object());
     }

@@ -23,16 +23,20 @@ public record ScriptHeap(long keptBytes, long compilerBytes) {
 
     /** Returns the need of EVAL. The request has reserved the copies of its text. */
     public static ScriptHeap toRun(byte[] text) {
-        long tokens = text.length <= FREE_TOKENS ? 0 : tokens(text);
+        return text.length <= FREE_TOKENS ? NONE : toCompile(tokens(text));
+    }
+
+    private static ScriptHeap toCompile(long tokens) {
         return tokens <= FREE_TOKENS ? NONE : new ScriptHeap(0, LuaScript.TOKEN_BYTES * tokens);
     }
 
     /** Returns the need of SCRIPT LOAD or FUNCTION LOAD. */
     public static ScriptHeap toStore(byte[] text, int shards) {
-        long code = LuaScript.TOKEN_BYTES * tokens(text) / CODE_PART;
+        long tokens = tokens(text);
+        long code = LuaScript.TOKEN_BYTES * tokens / CODE_PART;
         long each =
                 Math.max((long) TEXT_COPIES * text.length, text.length + Math.min(code, ScriptCompiler.SHARED_BYTES));
-        long compiler = toRun(text).compilerBytes;
+        long compiler = toCompile(tokens).compilerBytes;
         return new ScriptHeap(shards * each + (compiler == 0 ? code : 0), compiler);
     }
 
