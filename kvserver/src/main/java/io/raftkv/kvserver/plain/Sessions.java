@@ -21,9 +21,9 @@ final class Sessions {
     /** Sessions that were idle for longer are left to expire. Half of the default time to live, as a command may first wait for its keys. */
     private static final long MAX_IDLE_NANOS = TimeUnit.MINUTES.toNanos(5);
     /** All replicas keep a result until the next write of its session, which may never come. So the idle sessions keep this much, and an empty write follows further results. */
-    private static final long KEPT_BYTES = 1 << 20;
+    private static final long KEPT_BYTES = 256 << 10;
     /** A shorter result is not worth a write. */
-    private static final long SMALL_BYTES = 16 << 10;
+    private static final long SMALL_BYTES = 1 << 10;
 
     private final NettyLoop loop;
     private final LeaderLink ofAllClients;

@@ -5,7 +5,7 @@ import io.raftkv.kvserver.shard.state.StoredState;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.DurableState;
 import io.raftkv.raft.EntryInfo;
-import io.raftkv.raft.StateMachine;
+import io.raftkv.raft.session.BoundedResults;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Map;
@@ -16,7 +16,7 @@ import java.util.concurrent.Executor;
  * A shard on disk in the simulator, where no thread can wait for another one. So {@link #sync} makes the checkpoint itself. Other checkpoints
  * end while further commands are executed, as those of a busy shard.
  */
-final class InlineSync implements StateMachine, DurableState {
+final class InlineSync implements BoundedResults, DurableState {
     /** The number of commits after which a checkpoint begins. */
     private static final int COMMITS = 30;
 
@@ -75,6 +75,16 @@ final class InlineSync implements StateMachine, DurableState {
     @Override
     public Object apply(EntryInfo entry, Bytes command) {
         return state.apply(entry, command);
+    }
+
+    @Override
+    public boolean boundsResultOf(Bytes command) {
+        return state.boundsResultOf(command);
+    }
+
+    @Override
+    public Object applyWithin(EntryInfo entry, Bytes command, long maxBytes) {
+        return state.applyWithin(entry, command, maxBytes);
     }
 
     @Override

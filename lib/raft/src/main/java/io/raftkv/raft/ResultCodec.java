@@ -45,13 +45,4 @@ public interface ResultCodec {
     default boolean isKept(Object result) {
         return true;
     }
-
-    /**
-     * Returns which results a {@link io.raftkv.raft.session.SessionMachine} drops if that of {@code command} exceeds its limit. True spares
-     * the small results of active sessions while larger ones are left. False drops those of the sessions that have been idle longest,
-     * whatever their size. All replicas must give the same answer, also after an upgrade.
-     */
-    default boolean dropsLargestFirst(Bytes command) {
-        return false;
-    }
 }

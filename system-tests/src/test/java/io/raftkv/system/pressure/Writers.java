@@ -169,8 +169,7 @@ final class Writers {
         String script = "redis.call('del', KEYS[1]) return string.rep('x', ARGV[1])";
         load.repeat(16, random -> {
             Place place = load.place(random);
-            // The sessions of a full server keep few results for the time after an election.
-            try (Connection connection = load.open(place).tolerate("REPLYDROPPED")) {
+            try (Connection connection = load.open(place)) {
                 connection.call("EVAL", script, 1, place.key("result"), random.nextInt(3 << 20));
             }
         });

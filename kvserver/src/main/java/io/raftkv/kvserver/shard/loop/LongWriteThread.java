@@ -140,14 +140,14 @@ public final class LongWriteThread implements LongWork {
         }
     }
 
-    /** Returns the result of a command in the form that may outlive its long write. */
-    public RespValue keep(RespValue result) {
+    /** Returns the result of a command in the form that may outlive its long write; null if the command has none. */
+    public @Nullable RespValue keep(@Nullable RespValue result) {
         if (!hasMemory) {
             return result;
         }
         hasMemory = false;
-        RespValue packed = PackedItems.pack(result);
-        long bytes = packed.heapBytes();
+        RespValue packed = result == null ? null : PackedItems.pack(result);
+        long bytes = packed == null ? 0 : packed.heapBytes();
         boolean isOnDisk = engine.get() == null;
         batchResultBytes += isOnDisk ? bytes : 0;
         room.get().countResults(isOnDisk ? batchResultBytes + COPIES_ON_DISK * bytes : bytes);

@@ -16,12 +16,13 @@ import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.script.Scripts;
 import io.raftkv.kvserver.shard.loop.LongWriteThread;
 import io.raftkv.kvserver.shard.loop.ShardLoop;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.DurableState;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.StateDoesNotFit;
-import io.raftkv.raft.StateMachine;
+import io.raftkv.raft.session.BoundedResults;
 import io.raftkv.resp.RequestHeap;
 import io.raftkv.resp.RespValue;
 import java.io.IOException;
@@ -39,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the loop of the shard, except {@link #load} and the writing of a frozen state. Any thread may read {@link
  * #engine} for approximate numbers.
  */
-public final class ShardStateMachine implements StateMachine {
+public final class ShardStateMachine implements BoundedResults {
     /** Its entry, and its own bytes. */
     private static final int COPIES_OF_COMMAND = 2;
 
@@ -255,6 +256,17 @@ public final class ShardStateMachine implements StateMachine {
 
     @Override
     public Object apply(EntryInfo entry, Bytes command) {
+        return applyWithin(entry, command, Long.MAX_VALUE);
+    }
+
+    /** The level of a command alone does not decide: a refusal, for example, always has the first level. */
+    @Override
+    public boolean boundsResultOf(Bytes command) {
+        return !OldWrite.isOne(command) && Feature.KEPT_RESULTS.isIn(Math.max(featureLevel(), command.byteAt(0)));
+    }
+
+    @Override
+    public Object applyWithin(EntryInfo entry, Bytes command, long maxBytes) {
         if (stored != null) {
             stored.beginCommand();
         }
@@ -270,8 +282,9 @@ public final class ShardStateMachine implements StateMachine {
             if (OldWrite.isOne(command)) {
                 return OldWrite.apply(command, engine);
             }
-            RespValue result = log.apply(entry, command, engine);
-            return longWrites == null ? result : longWrites.keep(result);
+            RespValue result = log.applyWithin(entry, command, maxBytes, engine);
+            RespValue kept = longWrites == null ? result : longWrites.keep(result);
+            return kept == null ? DECLINED : kept;
         } catch (NoRoomException e) {
             willDropData();
             throw doesNotFit(e);

@@ -11,7 +11,7 @@ package io.raftkv.raft.session;
  *     unacknowledged command of the session is executed, so that the client can continue
  * @param maxTotalBytes bytes of unacknowledged results of all sessions; default 64 MiB. Above it, large results are
  *     dropped, beginning with the session that has been idle longest. If that is not enough, only the first
- *     unacknowledged command of each session is executed
+ *     unacknowledged command of each session is executed. {@link BoundedResults} has another rule
  */
 public record SessionLimits(int maxSessions, int maxResults, int maxResultBytes, long maxTotalBytes) {
     /** Generous for clients that pipeline, and small enough for a server with a small heap. */

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A session keeps the results of its commands until the client acknowledges them, within {@link SessionLimits}. If
  * all sessions together need too much memory, large results of idle sessions are dropped; a repeated command then
- * learns only that it was executed. Commands may arrive in any order and repeatedly. The log decides which copy of a
+ * learns only that it was executed; {@link BoundedResults} spares active sessions. Commands may arrive in any order and repeatedly. The log decides which copy of a
  * command is executed, so all replicas agree.
  *
  * <p>A session ends by {@link SessionCommand#close} or, after a long idle time, by {@link SessionExpiry}. Snapshots
@@ -299,32 +299,49 @@ public final class SessionMachine implements StateMachine {
         if (known != null) {
             return repeated(known);
         }
-        SessionReply refusal = refusal(session, sequence);
-        if (refusal != null) {
-            return refusal;
-        }
         Bytes payload = SessionCommand.payload(SessionCommand.COMMAND, command);
-        Object result = inner.apply(entry, payload);
+        return inner instanceof BoundedResults bounded && bounded.boundsResultOf(payload)
+                ? executeWithin(bounded, session, sequence, entry, payload)
+                : executeAndDrop(session, sequence, entry, payload);
+    }
+
+    private SessionReply executeWithin(
+            BoundedResults bounded, SessionRecord session, long sequence, EntryInfo entry, Bytes payload) {
+        if (isBeyondWindow(session, sequence)) {
+            return SessionReply.WINDOW_FULL;
+        }
+        long room = table.makeRoom(session, sequence);
+        Object result = room == 0 ? BoundedResults.DECLINED : bounded.applyWithin(entry, payload, room);
+        return result == BoundedResults.DECLINED ? SessionReply.GROUP_FULL : keep(session, sequence, result, false);
+    }
+
+    private SessionReply executeAndDrop(SessionRecord session, long sequence, EntryInfo entry, Bytes payload) {
+        if (sequence != session.ackedBelow
+                && table.totalBytes() >= table.limits().maxTotalBytes()) {
+            return SessionReply.GROUP_FULL;
+        }
+        return isBeyondWindow(session, sequence)
+                ? SessionReply.WINDOW_FULL
+                : keep(session, sequence, inner.apply(entry, payload), true);
+    }
+
+    private SessionReply keep(SessionRecord session, long sequence, @Nullable Object result, boolean dropsOthers) {
+        SessionReply reply = new SessionReply(SessionReply.Status.EXECUTED, 0, result);
         Bytes kept;
         try {
             kept = UserCode.get(() -> result == null || results.isKept(result) ? encode(result) : null);
         } catch (UserCode.Threw e) {
             // The command has changed the state on all replicas, so only its caller must fail.
-            SessionReply failure = codecFailed("encode", e);
-            store(session, sequence, SessionRecord.DROPPED_RESULT, payload);
-            return failure;
+            reply = codecFailed("encode", e);
+            kept = SessionRecord.DROPPED_RESULT;
         }
         if (kept != null) {
-            store(session, sequence, kept, payload);
+            table.store(session, sequence, kept);
+            if (dropsOthers) {
+                table.dropResults();
+            }
         }
-        return new SessionReply(SessionReply.Status.EXECUTED, 0, result);
-    }
-
-    private void store(SessionRecord session, long sequence, Bytes result, Bytes payload) {
-        table.store(session, sequence, result);
-        if (table.isAboveLimit()) {
-            table.dropResults(results.dropsLargestFirst(payload));
-        }
+        return reply;
     }
 
     private SessionReply repeated(Bytes known) {
@@ -340,19 +357,11 @@ public final class SessionMachine implements StateMachine {
                 SessionReply.Status.RESULT_DROPPED, 0, "the codec could not " + method + " it: " + e.unlessFatal());
     }
 
-    private @Nullable SessionReply refusal(SessionRecord session, long sequence) {
-        // The first unacknowledged command is never refused. Without its reply, the client could not acknowledge
-        // anything.
-        if (sequence == session.ackedBelow) {
-            return null;
-        }
+    /** The first unacknowledged command never is. Without its reply, the client could not acknowledge anything. */
+    private boolean isBeyondWindow(SessionRecord session, long sequence) {
         SessionLimits limits = table.limits();
-        if (table.totalBytes() >= limits.maxTotalBytes()) {
-            return SessionReply.GROUP_FULL;
-        }
-        return sequence - session.ackedBelow >= limits.maxResults() || session.resultBytes() >= limits.maxResultBytes()
-                ? SessionReply.WINDOW_FULL
-                : null;
+        long ahead = sequence - session.ackedBelow;
+        return ahead > 0 && (ahead >= limits.maxResults() || session.resultBytes() >= limits.maxResultBytes());
     }
 
     @SuppressWarnings("ReferenceEquality")

@@ -1,7 +1,6 @@
 package io.raftkv.raft.session;
 
 import io.raftkv.raft.Bytes;
-import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -82,6 +81,12 @@ final class SessionRecord {
         return resultBytes;
     }
 
+    /** Returns the length of the first unacknowledged result, unless that is small or missing. Its client can acknowledge it at once. */
+    long firstBytes() {
+        Bytes first = ring[slot(ackedBelow)];
+        return first == null || first.length() <= SMALL_RESULT ? 0 : first.length();
+    }
+
     /** Returns the approximate memory of this session. */
     long heapBytes() {
         return HEAP_BYTES + resultBytes + paddingBytes;
@@ -147,15 +152,11 @@ final class SessionRecord {
         }
     }
 
-    boolean hasResultAbove(int bytes) {
-        return Arrays.stream(ring).anyMatch(result -> result != null && result.length() > bytes);
-    }
-
-    /** Replaces the results of more than so many bytes by {@link #DROPPED_RESULT}. */
-    void dropResultsAbove(int bytes) {
+    /** Replaces large results by {@link #DROPPED_RESULT}. */
+    void dropLargeResults() {
         for (int i = 0; i < ring.length; i++) {
             Bytes result = ring[i];
-            if (result != null && result.length() > bytes) {
+            if (result != null && result.length() > SMALL_RESULT) {
                 ring[i] = DROPPED_RESULT;
                 count(result, -1);
                 count(DROPPED_RESULT, 1);

@@ -46,7 +46,7 @@ public record SessionReply(
         WINDOW_FULL,
         /**
          * Not executed, because all sessions together have too many unacknowledged results. The first unacknowledged
-         * command of a session is always executed.
+         * command of a session is always executed, except with {@link BoundedResults}.
          */
         GROUP_FULL,
         /** Not executed, because the command is malformed or belongs to a later release. */

@@ -1,7 +1,6 @@
 package io.raftkv.raft.session;
 
 import io.raftkv.raft.Bytes;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.SortedSet;
@@ -18,24 +17,20 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the loop of the group.
  */
 final class SessionTable {
-    /** Results are dropped in classes: those above the first size, then those above the next one. */
-    private static final int[] SIZES = {1 << 20, 64 << 10, 4 << 10, SessionRecord.SMALL_RESULT};
-
-    private static final int ALL_SIZES = SIZES.length - 1;
-    /** A client that has lost a reply repeats its command within this log time. */
-    private static final long ACTIVE_MS = 60_000;
-
     private final Map<Long, SessionRecord> byId = new HashMap<>();
     /** Links the newest and the oldest session. */
     private final SessionRecord sentinel = new SessionRecord(0, Bytes.EMPTY, 0, 0);
 
-    /** For each of {@link #SIZES}: neither this session nor any earlier one has a larger result. */
-    private final SessionRecord[] lastDropped = new SessionRecord[SIZES.length];
+    /** Neither this session nor any earlier one has a large result. */
+    private SessionRecord lastDropped = sentinel;
 
     private SessionLimits limits;
     private long lastId;
     private long lastOrder;
     private long totalBytes;
+    /** See {@link SessionRecord#firstBytes}. */
+    private long firstBytes;
+
     private long heapBytes;
     private long frozenBytes;
     /** The sessions that have changed since the last {@link #takeChanges}; null if nobody asks. */
@@ -47,7 +42,6 @@ final class SessionTable {
     SessionTable(SessionLimits limits, long lastId) {
         this.limits = limits;
         this.lastId = lastId;
-        Arrays.fill(lastDropped, sentinel);
     }
 
     int size() {
@@ -79,6 +73,7 @@ final class SessionTable {
     /** @param sign -1 before a change of the record, and 1 after it */
     private void count(SessionRecord record, int sign) {
         totalBytes += sign * record.resultBytes();
+        firstBytes += sign * record.firstBytes();
         heapBytes += sign * record.heapBytes();
     }
 
@@ -190,10 +185,8 @@ final class SessionTable {
     }
 
     private void unlink(SessionRecord record) {
-        for (int size = 0; size < lastDropped.length; size++) {
-            if (lastDropped[size] == record) {
-                lastDropped[size] = record.previous;
-            }
+        if (record == lastDropped) {
+            lastDropped = record.previous;
         }
         record.unlink();
     }
@@ -210,37 +203,42 @@ final class SessionTable {
         count(record, 1);
     }
 
-    boolean isAboveLimit() {
-        return totalBytes > limits.maxTotalBytes();
+    /**
+     * Returns how large the result of a command may be, see {@link BoundedResults}; {@code Long.MAX_VALUE} for any size, and 0 if the command
+     * must wait. Drops old results for that. The session must be the one that was used last.
+     */
+    long makeRoom(SessionRecord record, long sequence) {
+        long half = limits.maxTotalBytes() / 2;
+        dropResults(half, record.lastTimeMs - BoundedResults.KEPT_MS);
+        // Later results cannot be acknowledged before the first command has one, so they must not hold it up.
+        boolean isFirst = sequence == record.ackedBelow;
+        if ((isFirst ? firstBytes : totalBytes) <= half) {
+            return Long.MAX_VALUE;
+        }
+        long share = Math.min(limits.maxResultBytes(), half / 2 / size());
+        return isFirst ? Math.max(SessionRecord.SMALL_RESULT, share) : Math.max(0, share - record.resultBytes());
     }
 
     /**
-     * Drops results until all are within the limit, beginning with the session that has been idle longest.
-     *
-     * @param largestFirst see {@link io.raftkv.raft.ResultCodec#dropsLargestFirst}
+     * Drops large results until all results are within the limit, beginning with the session that has been idle
+     * longest. A client that has lost a reply repeats its command soon, so its session is among the last ones.
      */
-    void dropResults(boolean largestFirst) {
-        dropResults(ALL_SIZES, newestTimeMs() - ACTIVE_MS);
-        for (int size = largestFirst ? 0 : ALL_SIZES; size < SIZES.length; size++) {
-            dropResults(size, Long.MAX_VALUE);
-        }
+    void dropResults() {
+        dropResults(limits.maxTotalBytes(), Long.MAX_VALUE);
     }
 
-    private void dropResults(int size, long usedBeforeMs) {
-        SessionRecord record = lastDropped[size].next;
-        while (isAboveLimit() && record != sentinel && record.lastTimeMs < usedBeforeMs) {
-            SessionRecord next = record.next;
-            if (record.hasResultAbove(SIZES[size])) {
-                unlink(record);
-                record = changeable(record);
-                record.linkBefore(next);
-                count(record, -1);
-                record.dropResultsAbove(SIZES[size]);
-                count(record, 1);
-                changed(record.id);
-            }
-            lastDropped[size] = record;
-            record = next;
+    private void dropResults(long keptBytes, long usedBeforeMs) {
+        while (totalBytes > keptBytes && lastDropped.next != sentinel && lastDropped.next.lastTimeMs < usedBeforeMs) {
+            SessionRecord oldest = lastDropped.next;
+            SessionRecord next = oldest.next;
+            oldest.unlink();
+            SessionRecord record = changeable(oldest);
+            record.linkBefore(next);
+            count(record, -1);
+            record.dropLargeResults();
+            count(record, 1);
+            lastDropped = record;
+            changed(record.id);
         }
     }
 

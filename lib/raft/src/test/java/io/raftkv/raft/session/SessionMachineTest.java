@@ -12,8 +12,6 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.List;
-import java.util.Random;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -176,59 +174,6 @@ class SessionMachineTest {
         assertThat(runOpening(1, 1, "now").status()).isEqualTo(Status.REPEATED);
     }
 
-    @Test
-    void largeResultsDoNotDisplaceTheSmallOnesOfActiveSessions() throws IOException {
-        machine = new SessionMachine(inner, new Codec());
-        long gone = registerLarge();
-        run(gone, 1, 1, "500");
-        timeMs += 61_000;
-        long worker = registerLarge();
-        run(worker, 1, 1, "500");
-        run(worker, 2, 1, "2000000");
-        long other = registerLarge();
-        byte[] before = snapshot(machine);
-        FrozenState frozen = machine.freeze();
-
-        run(other, 1, 1, "2000000");
-
-        assertThat(bytes(frozen)).isEqualTo(before);
-        assertThat(run(gone, 1, 1, "500").status()).isEqualTo(Status.RESULT_DROPPED);
-        assertThat(run(worker, 1, 1, "500").status()).isEqualTo(Status.REPEATED);
-        assertThat(run(worker, 2, 1, "2000000").status()).isEqualTo(Status.RESULT_DROPPED);
-        assertThat(run(other, 1, 1, "2000000").status()).isEqualTo(Status.REPEATED);
-    }
-
-    @Test
-    void aRestartedReplicaDropsTheSameResults() throws IOException {
-        machine = new SessionMachine(inner, new Codec());
-        long[] sessions = LongStream.generate(this::registerLarge).limit(20).toArray();
-        long[] sequences = new long[sessions.length];
-        Random random = new Random(1);
-        for (int round = 0; round < 20; round++) {
-            SessionMachine restarted = new SessionMachine(new RecordingMachine(), new Codec());
-            restarted.load(new ByteArrayInputStream(snapshot(machine))).run();
-            FrozenState frozen = machine.freeze();
-            for (int i = 0; i < 30; i++) {
-                int client = random.nextInt(sessions.length);
-                long sequence = ++sequences[client];
-                Bytes length = Bytes.utf8(Integer.toString(2_000_000 >> random.nextInt(16)));
-                Bytes command = SessionCommand.command(sessions[client], sequence, Math.max(1, sequence - 2), length);
-                timeMs += random.nextInt(3_000);
-                apply(command);
-                restarted.apply(new EntryInfo(index, timeMs, timeMs), command);
-                assertThat(machine.resultBytes())
-                        .isEqualTo(restarted.resultBytes())
-                        .isLessThanOrEqualTo(3_000_000);
-            }
-            frozen.close();
-        }
-    }
-
-    private long registerLarge() {
-        return reply(SessionCommand.register("test", new SessionLimits(100, 100, 3_000_000, 3_000_000)))
-                .session();
-    }
-
     /** Keeps all results except those that end with "later". */
     private static final class Codec implements ResultCodec {
         @Override
@@ -239,11 +184,6 @@ class SessionMachineTest {
         @Override
         public Object decode(Bytes bytes) {
             return bytes;
-        }
-
-        @Override
-        public boolean dropsLargestFirst(Bytes command) {
-            return true;
         }
 
         @Override

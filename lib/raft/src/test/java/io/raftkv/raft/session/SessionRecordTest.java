@@ -13,7 +13,7 @@ class SessionRecordTest {
     void aLargeResultCountsWithWholeRegions() {
         record.store(1, Bytes.wrap(new byte[1 << 20]));
         assertThat(record.copy(1).heapBytes()).isEqualTo(SessionRecord.HEAP_BYTES + (2 << 20));
-        record.dropResultsAbove(SessionRecord.SMALL_RESULT);
+        record.dropLargeResults();
         record.acknowledge(2);
         assertThat(record.heapBytes()).isEqualTo(SessionRecord.HEAP_BYTES);
     }

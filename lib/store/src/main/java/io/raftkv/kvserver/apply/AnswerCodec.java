@@ -1,8 +1,6 @@
 package io.raftkv.kvserver.apply;
 
 import io.raftkv.kvserver.firstformat.OldReply;
-import io.raftkv.kvserver.firstformat.OldWrite;
-import io.raftkv.protocol.Feature;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.ResultCodec;
 import io.raftkv.resp.PackedItems;
@@ -43,11 +41,6 @@ public final class AnswerCodec implements ResultCodec {
                 && answer != Recall.RESULT
                 && answer != Sharing.PAUSED
                 && answer != WriteStops.PAUSED;
-    }
-
-    @Override
-    public boolean dropsLargestFirst(Bytes command) {
-        return !OldWrite.isOne(command) && Feature.KEPT_RESULTS.isIn(command.byteAt(0));
     }
 
     @Override

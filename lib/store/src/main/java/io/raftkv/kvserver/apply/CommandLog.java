@@ -9,6 +9,7 @@ import io.raftkv.kvserver.command.hash.Hash;
 import io.raftkv.kvserver.command.script.ScriptCommands;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.engine.LimitException;
 import io.raftkv.kvserver.script.ScriptCompiler;
 import io.raftkv.kvserver.script.Scripts;
 import io.raftkv.protocol.Feature;
@@ -26,6 +27,7 @@ import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -332,6 +334,11 @@ public final class CommandLog {
      * @throws IllegalStateException if a newer release has written the command, or if the log is damaged
      */
     public RespValue apply(EntryInfo entry, Bytes bytes, Engine engine) {
+        return Objects.requireNonNull(applyWithin(entry, bytes, Long.MAX_VALUE, engine));
+    }
+
+    /** Like {@link #apply}. Returns null and changes nothing if the result is or may be too large, see docs/adr/0054. */
+    public @Nullable RespValue applyWithin(EntryInfo entry, Bytes bytes, long maxResultBytes, Engine engine) {
         if (!isUnfinished) {
             place = entry.index() == lastIndex ? place + 1 : 0;
             lastIndex = entry.index();
@@ -345,9 +352,15 @@ public final class CommandLog {
         } else if (place == 0) {
             longWork.nextEntry();
         }
-        RespValue reply;
+        writes.boundResults(maxResultBytes);
+        RespValue reply = null;
         try {
             reply = apply(entry, bytes, Allowance.DEFAULT, engine);
+        } catch (LimitException e) {
+            if (e != LimitException.RESULT) {
+                throw e;
+            }
+            steps += Math.min(writes.meter().steps(), WriteAttempts.QUICK_STEPS);
         } finally {
             arguments.release();
         }

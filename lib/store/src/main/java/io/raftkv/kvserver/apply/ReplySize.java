@@ -12,30 +12,41 @@ import java.util.List;
 final class ReplySize {
     private static final int BYTES_PER_VALUE = 32;
     private static final int ENCODED_BYTES_PER_VALUE = 6;
+    private static final int BITS_PER_DIGIT = 3;
 
     private ReplySize() {}
 
     static long of(RespValue reply) {
-        return of(reply, BYTES_PER_VALUE);
+        return of(reply, false);
     }
 
     /** Returns about the length of {@link RespValue#toBytes}. */
     static long encoded(RespValue reply) {
-        return of(reply, ENCODED_BYTES_PER_VALUE);
+        return of(reply, true);
     }
 
-    private static long of(RespValue reply, int perValue) {
+    private static long of(RespValue reply, boolean isEncoded) {
+        long sum = isEncoded ? ENCODED_BYTES_PER_VALUE + lineLength(reply) : BYTES_PER_VALUE;
         if (reply instanceof RespValue.Bulk bulk) {
-            return perValue + (long) bulk.bytes().length;
+            return sum + bulk.bytes().length;
         } else if (reply instanceof RespValue.Verbatim verbatim) {
-            return perValue + 2L * verbatim.text().length();
+            return sum + 2L * verbatim.text().length();
         }
-        long sum = perValue;
         List<RespValue> items = itemsOf(reply);
         for (int i = 0; i < items.size(); i++) {
-            sum += of(items.get(i), perValue);
+            sum += of(items.get(i), isEncoded);
         }
         return sum;
+    }
+
+    /** A script can return such lines of any length. */
+    private static long lineLength(RespValue reply) {
+        if (reply instanceof RespValue.Simple simple) {
+            return simple.text().length();
+        } else if (reply instanceof RespValue.BigNumber number) {
+            return number.value().bitLength() / BITS_PER_DIGIT;
+        }
+        return reply instanceof RespValue.Error error ? error.message().length() : 0;
     }
 
     private static List<RespValue> itemsOf(RespValue reply) {

@@ -47,6 +47,9 @@ final class WriteAttempts {
 
     private boolean isQuickUnit;
 
+    /** See {@link #boundResults}. */
+    private long resultRoom = Long.MAX_VALUE;
+
     private final List<Runnable> effects = new ArrayList<>();
     private long effectBytes;
     private boolean effectsWait;
@@ -86,15 +89,31 @@ final class WriteAttempts {
         return meter;
     }
 
+    /** Sets the bytes that the results of the next writes may have together. Unless that is {@code Long.MAX_VALUE}, each write is a unit. */
+    void boundResults(long bytes) {
+        resultRoom = bytes;
+    }
+
+    private boolean isBounded() {
+        return resultRoom != Long.MAX_VALUE;
+    }
+
+    private boolean isUnit(Write write) {
+        return write.undo() != Undo.NEVER || isBounded();
+    }
+
     /**
      * Executes a write, however long it takes.
      *
      * @param addedBytes see {@link CommandLog#addedBytes}
+     * @throws LimitException {@link LimitException#RESULT}; nothing has changed
      */
     RespValue execute(Write write, Allowance allowance, long addedBytes, Engine engine) {
         RespValue reply = isRepeated ? null : executeQuickly(write, allowance, engine);
         if (reply != null) {
             return reply;
+        } else if (isBounded() && !write.isLong()) {
+            throw LimitException.RESULT; // Many clients may repeat such a write, so it must be cheap to decline.
         }
         isRepeated = true;
         longWork.begin(write.name());
@@ -103,6 +122,9 @@ final class WriteAttempts {
         try {
             return attempt(write, allowance, allowance.steps(), bytes, engine);
         } catch (LimitException e) {
+            if (isBounded() && isAboutRoom(e)) {
+                throw LimitException.RESULT; // It may need less memory when it is no unit.
+            }
             return refusal(e, allowance, bytes);
         } finally {
             longWork.end(Math.min(meter.steps(), allowance.steps()), meter.peakBytes());
@@ -115,11 +137,11 @@ final class WriteAttempts {
         if (write.isLong()) {
             return null;
         }
-        isQuickUnit = write.undo() != Undo.NEVER;
+        isQuickUnit = isUnit(write);
         try {
             return attempt(write, allowance, Math.min(QUICK_STEPS, allowance.steps()), quickBytes(allowance), engine);
         } catch (LimitException e) {
-            return e == LimitException.STEPS || e == LimitException.BYTES ? null : refusal(e, allowance, 0);
+            return e == LimitException.STEPS || isAboutRoom(e) ? null : refusal(e, allowance, 0);
         } finally {
             isQuickUnit = false;
         }
@@ -136,6 +158,10 @@ final class WriteAttempts {
     /** Returns that work for the last attempt. */
     long besideSteps() {
         return besideSteps;
+    }
+
+    private static boolean isAboutRoom(LimitException limit) {
+        return limit == LimitException.BYTES || limit == LimitException.RESULT;
     }
 
     private static long quickBytes(Allowance allowance) {
@@ -158,7 +184,7 @@ final class WriteAttempts {
         besideSteps = 0;
         try {
             meter.begin(steps, bytes);
-            if (write.undo() == Undo.NEVER) {
+            if (!isUnit(write)) {
                 return write.body().get();
             }
             RespValue reply = runUnit(write, allowance, true, engine);
@@ -167,7 +193,9 @@ final class WriteAttempts {
                 besideSteps = 0;
                 reply = runUnit(write, allowance, false, engine);
             }
-            return Objects.requireNonNull(reply);
+            Objects.requireNonNull(reply);
+            resultRoom -= isBounded() ? ReplySize.encoded(reply) : 0;
+            return reply;
         } catch (LimitException e) {
             meter.forgetGrowth();
             throw e;
@@ -188,6 +216,8 @@ final class WriteAttempts {
             reply = write.body().get();
             if (allowance.memory() == MemoryState.EXHAUSTED && meter.grown() > 0) {
                 throw new LimitException("OOM the command would add data, and the heap is nearly full (maxmemory)");
+            } else if (isBounded() && ReplySize.encoded(reply) > resultRoom) {
+                throw LimitException.RESULT;
             }
         } catch (LimitException e) {
             undo(savepoint, saved, false);

@@ -9,6 +9,9 @@ public final class LimitException extends RuntimeException {
     /** The write needs more memory than its {@link Meter} allows. */
     public static final LimitException BYTES = new LimitException("OOM too many bytes");
 
+    /** The sessions have no room for the result of the write, or may have none. Its sender repeats it later. */
+    public static final LimitException RESULT = new LimitException("BUSY no room for the result");
+
     /** A try has met something that only the log may do, see {@link PageEngine#forTry}. */
     public static final LimitException CHANGE = new LimitException("ERR the write needs the log");
 

@@ -44,6 +44,7 @@ class WholeWritesTest {
     private MemoryState memory = MemoryState.FREE;
     private long steps = STEPS;
     private long bytes = BYTES;
+    private long resultRoom = Long.MAX_VALUE;
     private long index;
     private int level = Feature.WHOLE_WRITES.level();
 
@@ -103,14 +104,14 @@ class WholeWritesTest {
             throw new AssertionError(user);
         }
 
-        RespValue apply(EntryInfo entry, Bytes write) {
+        RespValue apply(EntryInfo entry, Bytes write, long resultRoom) {
             Bytes command = write.slice(SessionCommand.payloadAt(write), write.length());
             isAway = false;
             try {
-                return log.apply(entry, command, engine);
+                return log.applyWithin(entry, command, resultRoom, engine);
             } catch (ApplyElsewhere e) {
                 isAway = true;
-                return log.apply(entry, command, engine);
+                return log.applyWithin(entry, command, resultRoom, engine);
             }
         }
 
@@ -141,8 +142,8 @@ class WholeWritesTest {
         Bytes allowed = Allowance.of(memory, steps, bytes, proposedAt < 0 ? inPlace.log.addedBytes() : proposedAt)
                 .before(write);
         EntryInfo entry = new EntryInfo(++index, 0, 1_000_000);
-        RespValue reply = inPlace.apply(entry, allowed);
-        assertThat(moving.apply(entry, allowed)).isEqualTo(reply);
+        RespValue reply = inPlace.apply(entry, allowed, resultRoom);
+        assertThat(moving.apply(entry, allowed, resultRoom)).isEqualTo(reply);
         return reply;
     }
 
@@ -191,6 +192,43 @@ class WholeWritesTest {
 
         proposedAt = -1;
         assertThat(run("incr", "n")).isEqualTo(RespValue.integer(2));
+    }
+
+    @Test
+    void aWriteChangesNothingIfItsResultHasNoRoom() throws Exception {
+        level = Feature.KEPT_RESULTS.level();
+        run("rpush", "jobs", "x".repeat(2_000), "x".repeat(5 << 20));
+        run("set", "text", "x".repeat(2_000));
+        byte[] before = inPlace.state();
+        resultRoom = 1_000;
+
+        assertThat(run("lpop", "jobs")).isNull();
+        assertThat(run("rpop", "jobs")).isNull();
+        assertThat(run("getset", "text", "y".repeat(2 << 20))).isNull();
+        assertThat(exec(command("publish", "channel", "taken"), command("lpop", "jobs")))
+                .isNull();
+        for (String kind : List.of("ok", "err")) {
+            assertThat(eval("return {" + kind + " = redis.call('lpop', 'jobs')}"))
+                    .isNull();
+        }
+
+        assertThat(inPlace.state()).isEqualTo(before);
+        assertThat(inPlace.messages).isEmpty();
+        assertThat(run("set", "text", "y".repeat(2 << 20))).isEqualTo(RespValue.ok());
+    }
+
+    @Test
+    void aPipelineEndsBeforeTheResultThatHasNoRoom() throws Exception {
+        level = Feature.KEPT_RESULTS.level();
+        String job = "x".repeat(400);
+        run("rpush", "jobs", job, job, job);
+        Queued pop = command("lpop", "jobs");
+        resultRoom = 1_000;
+
+        RespValue replies = apply(CommandEncoder.pipelineOnce(level, false, List.of(pop, pop, pop), LIMITS, 1, 1));
+
+        assertThat(replies.asList()).hasSize(2);
+        assertThat(run("llen", "jobs")).isEqualTo(RespValue.integer(1));
     }
 
     @Test
@@ -377,7 +415,8 @@ class WholeWritesTest {
                 CommandEncoder.encode(eval.command(), level, eval.args(), LIMITS),
                 store("SCRIPT", "LOAD", table),
                 store("FUNCTION", "LOAD", "#!lua name=a\n" + table))) {
-            assertThatThrownBy(() -> small.apply(new EntryInfo(1, 0, 0), write)).isInstanceOf(NoRoomException.class);
+            assertThatThrownBy(() -> small.apply(new EntryInfo(1, 0, 0), write, resultRoom))
+                    .isInstanceOf(NoRoomException.class);
         }
 
         for (int i = 0; i < 20; i++) { // Each of them would fit.
