@@ -108,6 +108,8 @@ public final class ServerMemory {
     /** When {@link #reportedState} last found room for all claims and demands. */
     private volatile long satisfiedNanos = System.nanoTime();
 
+    private final AtomicLong shrunkBytes = new AtomicLong();
+
     /** See {@link #countAbsent}. */
     private final Set<LongSupplier> absent = new CopyOnWriteArraySet<>();
 
@@ -222,6 +224,11 @@ public final class ServerMemory {
     /** Returns the heap of the present data of all replicas. */
     public long dataBytes() {
         return data.usedBytes();
+    }
+
+    /** Changes and returns the heap that a restart needs beyond {@link #dataBytes}, because shards have shrunk since their snapshots. */
+    public long addShrunk(long bytes) {
+        return shrunkBytes.addAndGet(bytes);
     }
 
     /** Returns the most that {@link #dataBytes} may be now: {@code maxmemory}, or less if the heap lacks room. */

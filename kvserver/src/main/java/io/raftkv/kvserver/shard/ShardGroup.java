@@ -25,6 +25,7 @@ import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.kvserver.shard.upkeep.KeyEviction;
 import io.raftkv.kvserver.shard.upkeep.KeyExpiry;
 import io.raftkv.kvserver.shard.upkeep.ReplicaComparison;
+import io.raftkv.kvserver.shard.upkeep.RestartPeak;
 import io.raftkv.protocol.Bookmark;
 import io.raftkv.protocol.ShardSize;
 import io.raftkv.protocol.SlotRange;
@@ -65,6 +66,7 @@ public final class ShardGroup {
     private final ShardService service;
     private final FeedWaits feedWaits;
     private final KeyExpiry keyExpiry;
+    private final RestartPeak restartPeak;
     private final KeyEviction eviction;
     private final ReplicaComparison comparison;
     private final Listener listener;
@@ -128,7 +130,8 @@ public final class ShardGroup {
                 () -> sessions.heapBytes() + eviction.heapBytes() + absentKeys.heapBytes() + stamps.heapBytes(),
                 sessions::frozenBytes);
         this.feedWaits = new FeedWaits(group.loop(), state.log().feed());
-        this.keyExpiry = new KeyExpiry(group, state);
+        this.restartPeak = new RestartPeak(memory, group::takeSnapshot);
+        this.keyExpiry = new KeyExpiry(group, state, this::checkRestart);
         this.comparison = new ReplicaComparison(group, state);
         this.listener = listener;
         this.sessionTtlMs = sessionTtlMs;
@@ -158,6 +161,15 @@ public final class ShardGroup {
             listener.slotsChanged(this);
             group.setListener(new Leadership());
         });
+    }
+
+    private void checkRestart() {
+        if (state.isLoading()) {
+            restartPeak.clear();
+        } else if (!state.isOnDisk()) {
+            restartPeak.check(
+                    engine().heapBytes() - engine().oldBytes(), group.loop().nowNanos());
+        }
     }
 
     private void slotsChanged() {
@@ -595,6 +607,7 @@ public final class ShardGroup {
             sessionExpiry.close();
         }
         keyExpiry.close();
+        restartPeak.clear();
         eviction.close();
         comparison.close();
     }

@@ -31,6 +31,7 @@ public final class KeyExpiry {
 
     private final RaftGroup group;
     private final ShardStateMachine state;
+    private final Runnable afterRound;
     private final ClockLead lead;
     private final Rounds rounds;
     private final MeanDeadlines means = new MeanDeadlines();
@@ -43,7 +44,9 @@ public final class KeyExpiry {
     private boolean isUnderWay;
     private boolean isClosed;
 
-    public KeyExpiry(RaftGroup group, ShardStateMachine state) {
+    /** @param afterRound runs after each periodic check, which has freed the memory of deleted values */
+    public KeyExpiry(RaftGroup group, ShardStateMachine state, Runnable afterRound) {
+        this.afterRound = afterRound;
         this.group = group;
         this.state = state;
         this.rounds = new Rounds(group.loop(), CHECK_NANOS, this::round);
@@ -63,6 +66,7 @@ public final class KeyExpiry {
     private long round() {
         dueInMs = Long.MAX_VALUE;
         check();
+        afterRound.run();
         if (state.engine().expiringKeys() > 0 && !state.hasFailed()) {
             means.check(state.engine(), group.clusterTimeMs());
         }

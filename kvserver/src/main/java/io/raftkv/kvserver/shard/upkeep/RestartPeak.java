@@ -1,0 +1,86 @@
+package io.raftkv.kvserver.shard.upkeep;
+
+import io.raftkv.kvserver.resources.ServerMemory;
+import io.raftkv.raft.Completion;
+import io.raftkv.raft.RaftException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a restart within the heap. A shard in memory repeats its log then, and so passes its largest size since its last snapshot. After
+ * deletions or a split, other shards may have taken that room. So a shard that has shrunk takes a snapshot before they do.
+ *
+ * <p>Threads: the loop of the shard.
+ */
+public final class RestartPeak {
+    /** A snapshot is worth its work if the shard has shrunk by this part of its size, and by {@link #HEAP_PART} of the heap. */
+    private static final int SHARD_PART = 8;
+
+    private static final int HEAP_PART = 256;
+    /** The pause after a snapshot has failed. */
+    private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private final ServerMemory memory;
+    private final Consumer<Completion> takeSnapshot;
+    /** The largest size since the last request for a snapshot. */
+    private long peakBytes;
+    /** The largest size before that request, until the snapshot is durable. */
+    private long earlierPeakBytes;
+
+    private long countedBytes;
+    private boolean isTaking;
+    private long requestedNanos;
+
+    public RestartPeak(ServerMemory memory, Consumer<Completion> takeSnapshot) {
+        this.memory = memory;
+        this.takeSnapshot = takeSnapshot;
+    }
+
+    /** Notes the heap that the data have now. Must also be called while only other shards change. */
+    public void check(long bytes, long nowNanos) {
+        peakBytes = Math.max(peakBytes, bytes);
+        long shrunk = Math.max(peakBytes, earlierPeakBytes) - bytes;
+        long ofServer = count(shrunk);
+        boolean waits = isTaking || earlierPeakBytes > 0 && nowNanos - requestedNanos < PAUSE_NANOS;
+        // The other half of the room is for the writes during the snapshot.
+        if (!waits
+                && shrunk > Math.max(bytes / SHARD_PART, memory.heapBytes() / HEAP_PART)
+                && ofServer > (memory.dataLimit() - memory.dataBytes()) / 2) {
+            earlierPeakBytes = bytes + shrunk;
+            peakBytes = bytes;
+            requestedNanos = nowNanos;
+            request();
+        }
+    }
+
+    private void request() {
+        isTaking = true;
+        takeSnapshot.accept(new Completion() {
+            @Override
+            public void succeeded(@Nullable Object index) {
+                isTaking = false;
+                earlierPeakBytes = 0;
+            }
+
+            /** The group reports the cause, and a later check tries again. */
+            @Override
+            public void failed(RaftException failure) {
+                isTaking = false;
+            }
+        });
+    }
+
+    private long count(long shrunkBytes) {
+        long ofServer = memory.addShrunk(shrunkBytes - countedBytes);
+        countedBytes = shrunkBytes;
+        return ofServer;
+    }
+
+    /** The replica has stopped, or a snapshot of the leader replaces its state. */
+    public void clear() {
+        peakBytes = 0;
+        earlierPeakBytes = 0;
+        count(0);
+    }
+}
