@@ -105,12 +105,17 @@ class BalanceIT {
             // The writer is quicker than the moves, and must not fill a group.
             patiently().atMost(Duration.ofMinutes(10)).pollDelay(Duration.ZERO).until(() -> {
                 strikeDuringMigration(load);
-                return coordinator.plan().groups().stream().allMatch(group -> group.spacePercent() < 70);
+                return coordinator.plan().groups().stream().allMatch(BalanceIT::hasRoom);
             });
             Patience.get(CompletableFuture.allOf(IntStream.range(from, from + IN_FLIGHT)
                     .mapToObj(i -> client.async().put("key" + i, valueOf(i)))
                     .toArray(CompletableFuture[]::new)));
         }
+    }
+
+    /** The plan counts a shard at its target as soon as it begins to move. Its source has it until the end. */
+    private static boolean hasRoom(Plan.Group group) {
+        return group.spacePercent() < (group.waitsFor().equals("the end of a move") ? 55 : 70);
     }
 
     private static String valueOf(int key) {
