@@ -6,6 +6,7 @@ import io.raftkv.kvserver.cluster.PeerConnector;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.metrics.MeasuredClient;
 import io.raftkv.kvserver.shard.FullDiskText;
+import io.raftkv.kvserver.shard.SessionToken;
 import io.raftkv.protocol.ErrorCode;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftException;
@@ -37,7 +38,7 @@ abstract class LeaderCall extends RetriedCall {
     private final Supplier<ShardWork> work;
     private final Reply reply;
     private final int timeoutMs;
-    /** Whether the last attempt was refused because of a write stop, or because the database is being shared. So no attempt was executed. */
+    /** Whether the last attempt was refused because of a write stop, a database that is being shared, or full sessions. So no attempt was executed. */
     private boolean isPaused;
 
     /** When the attempts began to be refused for a lack of heap or of files; empty if the last one had another result. */
@@ -96,7 +97,7 @@ abstract class LeaderCall extends RetriedCall {
         if (isStopped) {
             restartTimeout(); // The owner of the stop decides how long writes wait.
         }
-        isPaused = isStopped || Sharing.PAUSED.equals(result);
+        isPaused = isStopped || Sharing.PAUSED.equals(result) || SessionToken.GROUP_FULL.equals(result);
         return result instanceof RespValue.Error error && ErrorCode.of(error).isSafeToRepeat() && !needsOperator(error)
                 ? new RaftException.Busy(error.message(), 0)
                 : null;

@@ -29,9 +29,11 @@ public record SessionToken(long group, long session) {
     private static final RespValue WINDOW_FULL = RespValue.error(
             "BUSY the session has too many unacknowledged replies; nothing was executed, send the command again with a"
                     + " higher ackedBelow");
-    private static final RespValue GROUP_FULL = RespValue.error(
+    /** The write was not executed, because the sessions have no room for its reply. */
+    public static final RespValue GROUP_FULL = RespValue.error(
             "BUSY the sessions of the shard have too many unacknowledged replies; nothing was executed, send the command"
                     + " again later or with a higher ackedBelow");
+
     private static final RespValue TOO_MANY = RespValue.error(
             "BUSY the shard has the largest allowed number of sessions; close some, or retry when some have expired");
 

@@ -5,6 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftkv.resp.RespValue;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
@@ -135,6 +138,35 @@ class LargeResultsIT {
 
             cluster.assertNeverOutOfMemory();
             assertThat(replies).hasValue(jobs);
+        }
+    }
+
+    @Test
+    void aPopThatWaitsForRoomTakesNothingAfterItsClientHasLeft(@TempDir Path folder) throws Exception {
+        try (Cluster cluster =
+                new Cluster(new Setup(256, 256, "memory", "noeviction", 1, "spread", 2, "", false), folder)) {
+            cluster.start();
+            Place queue = new Place(cluster.group().get(0), 0, "");
+            Place silent = new Place(queue.server(), Place.CLUSTER, "a");
+            String key = silent.key("");
+            cluster.run(queue, "RPUSH", "jobs", Writers.value(100_000));
+            cluster.run(silent, "SET", key, Writers.value(JOB_BYTES));
+            try (Connection holder = silent.connect().tolerate("BUSY")) {
+                await("full sessions").until(() -> {
+                    String session = holder.require("RKV.SESSION", "OPEN", key).asText();
+                    return holder.call("RKV.ONCE", key, session, 1, 1, "GETEX", key)
+                            .isError();
+                });
+            }
+
+            try (Socket worker = new Socket(InetAddress.getLoopbackAddress(), Cluster.plainPort(queue.server()))) {
+                worker.getOutputStream().write("LPOP jobs\r\n".getBytes(StandardCharsets.UTF_8));
+                worker.shutdownOutput();
+                assertThat(worker.getInputStream().readNBytes(200)).asString().contains("not executed", "has left");
+            }
+
+            assertThat(((RespValue.Bulk) cluster.run(queue, "LPOP", "jobs")).bytes().length)
+                    .isEqualTo(100_000);
         }
     }
 

@@ -216,7 +216,11 @@ final class SessionTable {
             return Long.MAX_VALUE;
         }
         long share = Math.min(limits.maxResultBytes(), half / 2 / size());
-        return isFirst ? Math.max(SessionRecord.SMALL_RESULT, share) : Math.max(0, share - record.resultBytes());
+        if (isFirst) {
+            return Math.max(SessionRecord.SMALL_RESULT, share);
+        }
+        boolean overtakes = record.result(sequence - 1) == null;
+        return overtakes ? 0 : Math.max(0, share - record.resultBytes());
     }
 
     /**

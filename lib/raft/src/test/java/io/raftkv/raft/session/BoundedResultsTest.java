@@ -109,6 +109,7 @@ class BoundedResultsTest {
 
         timeMs += BoundedResults.KEPT_MS;
         assertThat(large.send(1, LARGE)).isEqualTo(Status.GROUP_FULL);
+        assertThat(large.send(2, 1)).isEqualTo(Status.GROUP_FULL);
         assertThat(small.send(1, 400)).isEqualTo(Status.EXECUTED);
         assertThat(small.send(2, 400)).isEqualTo(Status.EXECUTED);
 

@@ -22,11 +22,14 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the loop of the shard.
  */
 final class WriteAttempts {
-    /** A few ms. */
+    /** A few ms. The limits of a quick attempt decide results, so a change needs a feature level. */
     static final long QUICK_STEPS = 20_000;
 
     /** All shards may take so much at the same time. */
     static final long QUICK_BYTES = 4 << 20;
+
+    /** While results are bounded, a command of a short request stops before it copies so much from the engine. */
+    private static final int BOUNDED_COPY_BYTES = 256 << 10;
 
     /** Of the events and messages that wait. */
     private static final long MAX_WAITING_BYTES = 4 << 20;
@@ -181,6 +184,7 @@ final class WriteAttempts {
 
     private RespValue attempt(Write write, Allowance allowance, long steps, long bytes, Engine engine) {
         engine.measure(meter);
+        meter.limitCopies(isBounded() && !write.isLong() ? BOUNDED_COPY_BYTES : Long.MAX_VALUE);
         besideSteps = 0;
         try {
             meter.begin(steps, bytes);

@@ -23,6 +23,7 @@ public final class Meter {
 
     private long maxSteps;
     private long maxBytes;
+    private long maxCopied = Long.MAX_VALUE;
     private long steps;
 
     /** What the present command has copied from the engine. */
@@ -61,6 +62,11 @@ public final class Meter {
         peak = 0;
         hasChanged = false;
         nextReport = largeBytes;
+    }
+
+    /** Sets a further limit for the next writes: what one command may copy from the engine. */
+    public void limitCopies(long bytes) {
+        maxCopied = bytes;
     }
 
     /** Returns the steps until now. */
@@ -168,7 +174,7 @@ public final class Meter {
     private void check(long more) {
         long bytes = bytes() + more;
         peak = Math.max(peak, Math.min(bytes, maxBytes));
-        if (bytes > maxBytes && mayStop()) {
+        if ((bytes > maxBytes || copied > maxCopied) && mayStop()) {
             throw LimitException.BYTES;
         } else if (bytes > nextReport && bytes <= maxBytes) {
             nextReport = bytes + largeBytes / 4;

@@ -215,6 +215,8 @@ class WholeWritesTest {
         assertThat(inPlace.state()).isEqualTo(before);
         assertThat(inPlace.messages).isEmpty();
         assertThat(run("set", "text", "y".repeat(2 << 20))).isEqualTo(RespValue.ok());
+        assertThat(run("set", "text", "z".repeat(900_000))).isEqualTo(RespValue.ok());
+        assertThat(run("rpush", "jobs", "z".repeat(900_000))).isEqualTo(RespValue.integer(3));
     }
 
     @Test
