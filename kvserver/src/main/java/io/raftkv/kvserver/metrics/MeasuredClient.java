@@ -13,6 +13,11 @@ public interface MeasuredClient {
     /** Returns whether the server has sent the client to another server. It may repeat its commands there. */
     boolean isDismissed();
 
+    /** Notes that a write was dropped, because the client has left. No later write may run without it. */
+    void dropWrites();
+
+    boolean dropsWrites();
+
     /** Returns whether the connection has ended, so that no reply can reach the client. */
     boolean isClosed();
 

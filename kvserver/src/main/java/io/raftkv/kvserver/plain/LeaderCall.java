@@ -69,11 +69,21 @@ abstract class LeaderCall extends RetriedCall {
         isPaused = false;
         if (client != null && client.isDismissed()) {
             giveUp(new RaftException.OutcomeUnknown("the client was sent to another server"));
-        } else if (wasPaused && reply.connection().isClosing()) {
+        } else if (wasPaused && reply.connection().isClosing() || followsDroppedWrite(client)) {
+            if (client != null) {
+                client.dropWrites();
+            }
             giveUp(new RaftException.Busy("the client has left while its writes were paused", 0));
         } else {
             send(work.get());
         }
+    }
+
+    private boolean followsDroppedWrite(@Nullable MeasuredClient client) {
+        return client != null
+                && client.dropsWrites()
+                && !isRepeated()
+                && work.get().isWrite();
     }
 
     /** Returns whether the client of a reply has disconnected. */

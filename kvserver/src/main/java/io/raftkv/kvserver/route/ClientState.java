@@ -71,6 +71,8 @@ public final class ClientState implements MeasuredClient {
     /** See {@link #isDismissed()}. */
     public boolean isDismissed;
 
+    private boolean dropsWrites;
+
     /** The selected database, as the engine numbers it: 0 for a cluster client. */
     public int database;
 
@@ -356,6 +358,16 @@ public final class ClientState implements MeasuredClient {
     @Override
     public boolean isDismissed() {
         return isDismissed;
+    }
+
+    @Override
+    public void dropWrites() {
+        dropsWrites = true;
+    }
+
+    @Override
+    public boolean dropsWrites() {
+        return dropsWrites;
     }
 
     /** Ends each command that waits for its keys, now or later, as if its time were over. */

@@ -142,7 +142,7 @@ class LargeResultsIT {
     }
 
     @Test
-    void aPopThatWaitsForRoomTakesNothingAfterItsClientHasLeft(@TempDir Path folder) throws Exception {
+    void aPopThatWaitsForRoomIsDroppedWithAllLaterWritesIfItsClientLeaves(@TempDir Path folder) throws Exception {
         try (Cluster cluster =
                 new Cluster(new Setup(256, 256, "memory", "noeviction", 1, "spread", 2, "", false), folder)) {
             cluster.start();
@@ -160,9 +160,13 @@ class LargeResultsIT {
             }
 
             try (Socket worker = new Socket(InetAddress.getLoopbackAddress(), Cluster.plainPort(queue.server()))) {
-                worker.getOutputStream().write("LPOP jobs\r\n".getBytes(StandardCharsets.UTF_8));
+                worker.getOutputStream()
+                        .write("LPOP jobs\r\nMULTI\r\nDEL jobs\r\nEXEC\r\n".getBytes(StandardCharsets.UTF_8));
                 worker.shutdownOutput();
-                assertThat(worker.getInputStream().readNBytes(200)).asString().contains("not executed", "has left");
+                assertThat(worker.getInputStream().readNBytes(1_000))
+                        .asString()
+                        .contains("not executed", "has left")
+                        .doesNotContain(":1");
             }
 
             assertThat(((RespValue.Bulk) cluster.run(queue, "LPOP", "jobs")).bytes().length)

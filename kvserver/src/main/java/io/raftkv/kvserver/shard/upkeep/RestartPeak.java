@@ -30,7 +30,8 @@ public final class RestartPeak {
 
     private long countedBytes;
     private boolean isTaking;
-    private long requestedNanos;
+    /** When a snapshot was last seen in progress. */
+    private long takingNanos;
 
     public RestartPeak(ServerMemory memory, Consumer<Completion> takeSnapshot) {
         this.memory = memory;
@@ -42,14 +43,15 @@ public final class RestartPeak {
         peakBytes = Math.max(peakBytes, bytes);
         long shrunk = Math.max(peakBytes, earlierPeakBytes) - bytes;
         long ofServer = count(shrunk);
-        boolean waits = isTaking || earlierPeakBytes > 0 && nowNanos - requestedNanos < PAUSE_NANOS;
+        takingNanos = isTaking ? nowNanos : takingNanos;
+        boolean waits = isTaking || earlierPeakBytes > 0 && nowNanos - takingNanos < PAUSE_NANOS;
         // The other half of the room is for the writes during the snapshot.
         if (!waits
                 && shrunk > Math.max(bytes / SHARD_PART, memory.heapBytes() / HEAP_PART)
                 && ofServer > (memory.dataLimit() - memory.dataBytes()) / 2) {
             earlierPeakBytes = bytes + shrunk;
             peakBytes = bytes;
-            requestedNanos = nowNanos;
+            takingNanos = nowNanos;
             request();
         }
     }
