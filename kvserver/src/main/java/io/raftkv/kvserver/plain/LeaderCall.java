@@ -33,6 +33,9 @@ abstract class LeaderCall extends RetriedCall {
     /** Longer than an election, and than the first pauses of a closed replica. After that, the shard needs an operator. */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(4);
 
+    /** How long a result is asked for again while this server has no heap for it. Its session keeps it meanwhile. */
+    private static final long SKIPPED_NANOS = TimeUnit.SECONDS.toNanos(30);
+
     private final EventLoop loop;
     private final LeaderLink link;
     private final Supplier<ShardWork> work;
@@ -43,6 +46,9 @@ abstract class LeaderCall extends RetriedCall {
 
     /** When the attempts began to be refused for a lack of heap or of files; empty if the last one had another result. */
     private OptionalLong lacksSinceNanos = OptionalLong.empty();
+
+    /** When this server first skipped the result. */
+    private OptionalLong skippedSinceNanos = OptionalLong.empty();
 
     /** @param work returns the work for each attempt */
     LeaderCall(LeaderLink link, EventLoop loop, Supplier<ShardWork> work, Reply reply) {
@@ -103,6 +109,9 @@ abstract class LeaderCall extends RetriedCall {
 
     @Override
     protected final @Nullable RaftException refusal(@Nullable Object result) {
+        if (result instanceof RespValue.Error error && canFetchAgain(error)) {
+            return new RaftException.OutcomeUnknown(error.message());
+        }
         boolean isStopped = WriteStops.PAUSED.equals(result);
         if (isStopped) {
             restartTimeout(); // The owner of the stop decides how long writes wait.
@@ -111,6 +120,14 @@ abstract class LeaderCall extends RetriedCall {
         return result instanceof RespValue.Error error && ErrorCode.of(error).isSafeToRepeat() && !needsOperator(error)
                 ? new RaftException.Busy(error.message(), 0)
                 : null;
+    }
+
+    private boolean canFetchAgain(RespValue error) {
+        if (ErrorCode.of(error) != ErrorCode.REPLYDROPPED || SessionToken.DROPPED.equals(error) || hasGone(reply)) {
+            return false;
+        }
+        skippedSinceNanos = OptionalLong.of(skippedSinceNanos.orElse(loop.nowNanos()));
+        return loop.nowNanos() - skippedSinceNanos.getAsLong() < SKIPPED_NANOS;
     }
 
     /** Returns whether the client should get an error that names the remedy, before its own time-out hides it. */

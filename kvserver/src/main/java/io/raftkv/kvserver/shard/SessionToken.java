@@ -23,9 +23,11 @@ public record SessionToken(long group, long session) {
                     + " was not executed now, but may have been executed before");
     private static final RespValue ACKED = RespValue.error(
             "ALREADYACKED the client has acknowledged the reply to this command; nothing was executed now");
-    private static final RespValue DROPPED =
+    /** The session no longer has the reply. */
+    public static final RespValue DROPPED =
             RespValue.error("REPLYDROPPED the write was executed once, but its reply was dropped,"
                     + " because the sessions of the shard had too many unacknowledged replies");
+
     private static final RespValue WINDOW_FULL = RespValue.error(
             "BUSY the session has too many unacknowledged replies; nothing was executed, send the command again with a"
                     + " higher ackedBelow");

@@ -168,9 +168,11 @@ public final class TestCluster implements AutoCloseable {
         running.put(server, KvServer.start(config));
     }
 
-    /** Starts a server that keeps its shards in memory, and counts with a heap of this size. */
-    public void startWithHeap(int server, long heapBytes) throws IOException {
-        running.put(server, KvServer.start(config(server, StorageEngine.MEMORY), new Ledger(heapBytes)));
+    /** Starts a server that keeps its shards in memory, and counts with a heap of this size. Returns its ledger. */
+    public Ledger startWithHeap(int server, long heapBytes) throws IOException {
+        Ledger ledger = new Ledger(heapBytes);
+        running.put(server, KvServer.start(config(server, StorageEngine.MEMORY), ledger));
+        return ledger;
     }
 
     /** Waits for the leader of the shard that has a key, and returns its number. Another server may lead a moment later. */

@@ -4,10 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftkv.config.HostPort;
+import io.raftkv.ledger.Account;
+import io.raftkv.ledger.Ledger;
 import io.raftkv.resp.RespValue;
 import io.raftkv.system.harness.RoutingClient;
 import io.raftkv.system.harness.TestCluster;
+import io.raftkv.testkit.Patience;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -47,5 +52,47 @@ class LargeResultTest {
                         .isLessThan(ELEMENTS));
             }
         }
+    }
+
+    @Test
+    @Tag("full")
+    void aServerWithoutHeapForAJobAsksForItAgain(@TempDir Path folder) throws Exception {
+        try (TestCluster cluster = new TestCluster(folder, 2).startCoordinator(1);
+                RoutingClient client = new RoutingClient()) {
+            List<Ledger> ledgers = List.of(cluster.startWithHeap(0, 128 << 20), cluster.startWithHeap(1, 128 << 20));
+            cluster.joinInGroupsOf(1);
+            int leader = cluster.leader(client, "a");
+            Ledger ofOther = ledgers.get(1 - leader);
+            Account filler = ofOther.open("filler", Account.Kind.LASTING, 0);
+            String job = "x".repeat(5 << 20);
+
+            for (String pop : List.of("LPOP jobs 1", "BLPOP jobs 0")) {
+                assertThat(client.ask(cluster.plain(leader), "RPUSH", "jobs", job)
+                                .asLong())
+                        .isOne();
+                long before = applied(client, cluster.address(leader));
+                filler.add(ofOther.lastingFreeBytes() - (2 << 20));
+
+                CompletableFuture<RespValue> reply =
+                        client.client(cluster.plain(1 - leader)).send(pop.split(" "));
+                await("several attempts")
+                        .until(() -> reply.isDone() || applied(client, cluster.address(leader)) > before + 4);
+                assertThat(reply).isNotDone();
+                filler.release(filler.usedBytes());
+
+                assertThat(Patience.get(reply).asList().contains(RespValue.bulk(job)))
+                        .as(pop)
+                        .isTrue();
+            }
+        }
+    }
+
+    private static long applied(RoutingClient client, HostPort server) throws Exception {
+        return client.ask(server, "RKV.STATUS")
+                .asList()
+                .get(0)
+                .asMap()
+                .get("applied")
+                .asLong();
     }
 }

@@ -44,7 +44,10 @@ public abstract class RetriedCall implements Completion {
     /** Makes one attempt and passes this object as its {@link Completion}. */
     protected abstract void attempt();
 
-    /** Returns the reason for another attempt after {@code result}, or null if the call ends with this result. */
+    /**
+     * Returns the reason for another attempt after {@code result}, or null if the call ends with this result. {@link
+     * RaftException.OutcomeUnknown} counts for {@link #mayBeDone}.
+     */
     protected @Nullable RaftException refusal(@Nullable Object result) {
         return null;
     }
@@ -140,6 +143,7 @@ public abstract class RetriedCall implements Completion {
             end();
             ended(result);
         } else {
+            mayBeDone |= refusal instanceof RaftException.OutcomeUnknown;
             pause(0);
         }
     }
