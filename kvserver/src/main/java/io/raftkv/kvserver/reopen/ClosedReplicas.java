@@ -14,6 +14,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +55,8 @@ public final class ClosedReplicas {
     private final Map<Integer, ClosedReplica> replicas = new TreeMap<>();
 
     private final ServerMemory.Demand demand;
+    /** What the opened replicas have yet to load. Their peers have these data, so no write that this server leads may take the room. */
+    private final AtomicLong expectedBytes = new AtomicLong();
 
     /** @param onFailure called if the files of a replica cannot be read */
     public ClosedReplicas(
@@ -70,6 +73,7 @@ public final class ClosedReplicas {
     public void closed() {
         try {
             if (isStarted.compareAndSet(false, true)) {
+                memory.countAbsent(expectedBytes::get, true);
                 thread.scheduleWithFixedDelay(this::roundOrFail, 0, ROUND_MS, TimeUnit.MILLISECONDS);
             }
         } catch (RejectedExecutionException closing) {
@@ -148,6 +152,7 @@ public final class ClosedReplicas {
                 expected += known.expectedBytes(group.heapBytes(), nowNanos);
             }
         }
+        expectedBytes.set(expected);
         long lastResort = memory.bytesUntilClosing() - expected;
         if (!memory.cache().canFreeMemory()) {
             // No further room will come. So maxmemory does not keep a replica closed, as it does not at a start.
@@ -161,6 +166,7 @@ public final class ClosedReplicas {
     private void open(ClosedReplica replica, ShardGroup group, @Nullable String discard) throws IOException {
         // The data count while they are loaded. With the demand, they would count twice.
         demand.resize(0);
+        expectedBytes.addAndGet(replica.wantedBytes());
         try {
             opener.reopen(group, discard);
         } finally {

@@ -6,6 +6,7 @@ import io.raftkv.raft.Completion;
 import io.raftkv.raft.Configuration;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.EventLoop;
+import io.raftkv.raft.GroupFailure;
 import io.raftkv.raft.GroupStatus;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;
@@ -41,6 +42,7 @@ public final class FakeGroup implements RaftGroup {
     private boolean lacksMemory;
     private boolean lacksDiskSpace;
     private @Nullable Supplier<RaftException> failure;
+    private volatile @Nullable GroupFailure closing;
     private @Nullable ReplicaId leader = SELF;
     private boolean ready = true;
     private Configuration configuration = Configuration.of(List.of(SELF, OTHER, new ReplicaId(0x3333, 1)));
@@ -287,6 +289,10 @@ public final class FakeGroup implements RaftGroup {
         return lacksDiskSpace;
     }
 
+    public void reportClosedForMemory() {
+        closing = new GroupFailure(1, 0, "the state does not fit", true);
+    }
+
     @Override
     public GroupStatus status() {
         return new GroupStatus(
@@ -309,7 +315,7 @@ public final class FakeGroup implements RaftGroup {
                 new TreeMap<>(),
                 new TreeMap<>(),
                 null,
-                null);
+                closing);
     }
 
     @Override
