@@ -31,6 +31,7 @@ import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.feed.FeedLimits;
 import io.raftkv.kvserver.firstformat.OldKvServer;
 import io.raftkv.kvserver.migration.Migrator;
+import io.raftkv.kvserver.pubsub.Greeting;
 import io.raftkv.kvserver.resources.ServerDisk;
 import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.resources.SideThread;
@@ -282,6 +283,9 @@ public final class KvServer implements AutoCloseable {
         handler.startRecovery(loops.next());
         FeedLimits.start(table, shards.memory.heapBytes(), loops.next());
         handler.sentinel().start(loops.next());
+        if (inNode == null) { // A node waits for the replies before it opens its ports.
+            greetOthers();
+        }
     }
 
     private void selectEvents(KvHandler handler) {
@@ -391,6 +395,12 @@ public final class KvServer implements AutoCloseable {
     public CompletableFuture<?> refreshSettings(boolean haveChanged) {
         SettingChanges settings = Objects.requireNonNull(settingChanges);
         return haveChanged ? settings.announce().thenCompose(replies -> settings.refresh()) : settings.refresh();
+    }
+
+    /** See {@link Greeting#sendToAll}. */
+    @Internal
+    public CompletableFuture<?> greetOthers() {
+        return Greeting.sendToAll(table, loops.next());
     }
 
     /** See {@link SettingChanges#report}. */

@@ -183,6 +183,7 @@ final class RunningNode implements KvServer.InNode, AutoCloseable {
             if (plan.founding().isAlone()) {
                 await(() -> server.isKnownByItsAddress() || System.nanoTime() - begin > ADDRESS_PATIENCE.toNanos());
             }
+            await(server.greetOthers()::isDone);
         } else {
             await(server::hasReplicas); // An import refuses a cluster without a group.
         }

@@ -73,6 +73,14 @@ final class PeerLink {
         return message.reply;
     }
 
+    /** Returns whether the server replies now. Connects without the pause after a failure, and finds a connection of its earlier run. */
+    CompletableFuture<Boolean> reconnect() {
+        return CompletableFuture.supplyAsync(link::connection, loop)
+                .thenCompose(connecting -> connecting)
+                .thenCompose(open -> open.send("PING"))
+                .handle((reply, failure) -> failure == null);
+    }
+
     /** Returns the number of messages that were not sent, or may not have arrived. */
     long dropped() {
         return drops.total();

@@ -81,6 +81,17 @@ public final class PeerMessages {
                         .toList());
     }
 
+    /** Receives a {@link Greeting}. Returns whether the next message goes to that server; never fails. */
+    public CompletableFuture<Boolean> greeted(String address) {
+        for (Topology.Node node : table.topology().nodes()) {
+            if (node.address().toString().equals(address) && table.isInGroupOrSession(node.address())) {
+                PeerLink link = links.get(node.address());
+                return link == null ? CompletableFuture.completedFuture(true) : link.reconnect();
+            }
+        }
+        return CompletableFuture.completedFuture(false);
+    }
+
     private List<CompletableFuture<RespValue>> send(byte[]... command) {
         EventLoop ofNewLinks = loop;
         List<CompletableFuture<RespValue>> replies = new ArrayList<>();

@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.route;
 
 import io.raftkv.kvserver.command.Args;
+import io.raftkv.kvserver.pubsub.Greeting;
 import io.raftkv.kvserver.pubsub.PeerMessages;
 import io.raftkv.kvserver.pubsub.PubSub;
 import io.raftkv.kvserver.pubsub.Subscriptions.Kind;
@@ -71,6 +72,9 @@ public final class PlainPubSub {
         Handlers.add(rows, "rkv.pubsub", (connection, args, reply) -> {
             if (args.length == 4 && Args.is(args[1], "EVENT")) {
                 reply.integer(pubsub.publishToClusterClients(args[2], args[3]));
+            } else if (args.length == 3 && Args.is(args[1], Greeting.WORD)) {
+                peers.greeted(new String(args[2], StandardCharsets.UTF_8))
+                        .thenAccept(isReached -> reply.integer(isReached ? 1 : 0));
             } else {
                 info.command(connection, args, reply);
             }

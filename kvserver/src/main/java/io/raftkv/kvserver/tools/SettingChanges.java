@@ -198,7 +198,19 @@ public final class SettingChanges {
     private CompletableFuture<List<RespValue>> passOn(Map<String, String> values) {
         List<byte[]> command = new ArrayList<>(List.of(bytes("CONFIG"), bytes("SET")));
         values.forEach((name, value) -> command.addAll(List.of(bytes(name), bytes(value))));
-        return peers.ask(command.toArray(byte[][]::new));
+        long others = shards.table.topology().nodes().stream()
+                .filter(server -> !server.self() && server.alive())
+                .count();
+        return peers.ask(command.toArray(byte[][]::new)).thenApply(replies -> {
+            if (replies.size() < others) {
+                LOG.warn(
+                        "only {} of {} other servers have confirmed the settings {}; see: raftkv ctl config",
+                        replies.size(),
+                        others,
+                        values.keySet());
+            }
+            return replies;
+        });
     }
 
     /** Reads the settings of the cluster again. */
