@@ -283,9 +283,7 @@ public final class KvServer implements AutoCloseable {
         handler.startRecovery(loops.next());
         FeedLimits.start(table, shards.memory.heapBytes(), loops.next());
         handler.sentinel().start(loops.next());
-        if (inNode == null) { // A node waits for the replies before it opens its ports.
-            greetOthers();
-        }
+        greetOthers();
     }
 
     private void selectEvents(KvHandler handler) {

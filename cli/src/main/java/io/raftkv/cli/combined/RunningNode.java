@@ -183,7 +183,7 @@ final class RunningNode implements KvServer.InNode, AutoCloseable {
             if (plan.founding().isAlone()) {
                 await(() -> server.isKnownByItsAddress() || System.nanoTime() - begin > ADDRESS_PATIENCE.toNanos());
             }
-            await(server.greetOthers()::isDone);
+            await(server.greetOthers()::isDone); // Again, because a new node knows the others only now.
         } else {
             await(server::hasReplicas); // An import refuses a cluster without a group.
         }

@@ -305,15 +305,6 @@ public final class ShardTable implements ShardFinder {
         return known == null || address.equals(self) || known.contains(address.toString()) || leads(address);
     }
 
-    /** Unlike {@link #isAlive}, this guesses nothing before the first reply of the coordinator. */
-    public boolean isInGroupOrSession(HostPort address) {
-        Set<String> known = alive;
-        return known != null && known.contains(address.toString())
-                || state().map().groups().values().stream()
-                        .flatMap(List::stream)
-                        .anyMatch(member -> HostPort.parse(member).equals(address));
-    }
-
     /** A leader is alive, because its followers receive heartbeats more often than the coordinator. */
     private boolean leads(HostPort address) {
         for (ShardGroup group : groups()) {

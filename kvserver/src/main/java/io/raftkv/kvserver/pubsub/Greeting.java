@@ -23,7 +23,7 @@ public final class Greeting {
 
     private static final RespValue NOT_YET = RespValue.integer(0);
     private static final int RETRY_MS = 50;
-    /** Without a coordinator, the others never learn of a spare server. */
+    /** A server that is cut off from the coordinator does not learn of a new one. */
     private static final int PATIENCE_MS = 3_000;
 
     private final HostPort self;

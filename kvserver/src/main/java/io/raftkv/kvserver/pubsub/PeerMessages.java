@@ -9,8 +9,10 @@ import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -31,6 +33,9 @@ public final class PeerMessages {
     private final ShardTable table;
     private final Account account;
     private final Map<HostPort, PeerLink> links = new ConcurrentHashMap<>();
+    /** The servers that have greeted. The topology lacks a spare one without a session, so it gets messages until one fails. */
+    private final Set<HostPort> started = ConcurrentHashMap.newKeySet();
+
     private volatile @Nullable EventLoop loop;
 
     public PeerMessages(ShardTable table, Account account) {
@@ -83,13 +88,17 @@ public final class PeerMessages {
 
     /** Receives a {@link Greeting}. Returns whether the next message goes to that server; never fails. */
     public CompletableFuture<Boolean> greeted(String address) {
-        for (Topology.Node node : table.topology().nodes()) {
-            if (node.address().toString().equals(address) && table.isInGroupOrSession(node.address())) {
-                PeerLink link = links.get(node.address());
-                return link == null ? CompletableFuture.completedFuture(true) : link.reconnect();
-            }
+        if (!table.state().servers().containsKey(address)) {
+            return CompletableFuture.completedFuture(false);
         }
-        return CompletableFuture.completedFuture(false);
+        HostPort server = HostPort.parse(address);
+        PeerLink link = links.get(server);
+        return (link == null ? CompletableFuture.completedFuture(true) : link.reconnect()).thenApply(isReached -> {
+            if (isReached) {
+                started.add(server);
+            }
+            return isReached;
+        });
     }
 
     private List<CompletableFuture<RespValue>> send(byte[]... command) {
@@ -98,13 +107,28 @@ public final class PeerMessages {
         if (ofNewLinks == null) {
             return replies; // This server has never had a client.
         }
+        Set<HostPort> unlisted = new HashSet<>(started);
         for (Topology.Node node : table.topology().nodes()) {
+            unlisted.remove(node.address());
             if (!node.self()) {
-                replies.add(links.computeIfAbsent(
-                                node.address(), address -> new PeerLink(address, ofNewLinks, table.peers(), account))
-                        .send(command));
+                replies.add(linkTo(node.address(), ofNewLinks).send(command));
             }
         }
+        for (HostPort server : unlisted) {
+            if (!table.state().servers().containsKey(server.toString())) {
+                started.remove(server); // A server of another cluster may get its address.
+                continue;
+            }
+            replies.add(linkTo(server, ofNewLinks).send(command).whenComplete((reply, failure) -> {
+                if (failure != null) {
+                    started.remove(server);
+                }
+            }));
+        }
         return replies;
+    }
+
+    private PeerLink linkTo(HostPort server, EventLoop ofNewLink) {
+        return links.computeIfAbsent(server, address -> new PeerLink(address, ofNewLink, table.peers(), account));
     }
 }

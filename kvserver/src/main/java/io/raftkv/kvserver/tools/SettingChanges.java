@@ -198,9 +198,7 @@ public final class SettingChanges {
     private CompletableFuture<List<RespValue>> passOn(Map<String, String> values) {
         List<byte[]> command = new ArrayList<>(List.of(bytes("CONFIG"), bytes("SET")));
         values.forEach((name, value) -> command.addAll(List.of(bytes(name), bytes(value))));
-        long others = shards.table.topology().nodes().stream()
-                .filter(server -> !server.self() && server.alive())
-                .count();
+        int others = shards.table.topology().nodes().size() - 1;
         return peers.ask(command.toArray(byte[][]::new)).thenApply(replies -> {
             if (replies.size() < others) {
                 LOG.warn(

@@ -453,7 +453,7 @@ final class ServerRows {
                         "rkv.pubsub",
                         -2,
                         SHARED,
-                        "Returns channels and numbers of subscribers at this server to another one.",
+                        "Lets another server count subscribers, pass an event, or say that it has started.",
                         "internal")
                 .keyless("rkv.status", 1, SHARED, "Returns the state of this server's replicas.", OBSERVES)
                 .categories("@cluster")

@@ -26,15 +26,19 @@ class StartedNodeIT {
             nodes.join(conf);
             Node spare = nodes.all().get(3);
             assertReaches(sender, spare);
-            for (Node node : List.of(nodes.all().get(1), spare)) {
-                restartBesideMessages(sender, node);
-                assertReaches(sender, node);
-            }
+
+            Node member = nodes.all().get(1);
+            Node.stop(List.of(member, spare));
+            startBesideMessages(sender, member);
+            assertReaches(sender, member);
+
+            Node.stop(nodes.all().subList(1, 3)); // So the spare node gets no session.
+            startBesideMessages(sender, spare);
+            assertReaches(sender, spare);
         }
     }
 
-    private void restartBesideMessages(Node sender, Node node) throws IOException {
-        Node.stop(List.of(node));
+    private void startBesideMessages(Node sender, Node node) throws IOException {
         try (Client client = new Client(sender.ports.plain())) {
             node.launch(conf, OPTIONS);
             await().pollInterval(Duration.ofMillis(1)).until(() -> {
