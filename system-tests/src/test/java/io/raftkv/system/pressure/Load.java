@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.SplittableRandom;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -59,9 +60,10 @@ final class Load implements AutoCloseable {
             return connection;
         }
 
-        synchronized void closeSome() {
+        synchronized boolean closeSome() {
             all.removeIf(Connection::isClosed);
             all.stream().limit(100).forEach(Connection::close);
+            return !all.isEmpty();
         }
 
         synchronized void close() {
@@ -191,18 +193,37 @@ final class Load implements AutoCloseable {
         assertNoFailure();
     }
 
-    /** Closes held connections while they leave a server no memory for the clients of the checks. */
-    void makeRoomForClients(int server) {
-        cluster.eventually("port " + server + " accepts clients", () -> {
-            try (Connection connection = new Connection(server)) {
-                return connection.require("PING");
-            } catch (IOException e) {
-                if (e.toString().contains("no memory for a further client")) {
-                    held.closeSome();
+    /** Waits until both ports of a server reply. Closes held connections while they leave it no memory for a further client. */
+    void awaitPing(int server) {
+        for (int port : List.of(server, Cluster.plainPort(server))) {
+            cluster.eventually("port " + port + " accepts clients", () -> {
+                try (Connection connection = new Connection(port)) {
+                    return connection.require("PING");
+                } catch (IOException e) {
+                    makeRoomAfter(e);
+                    throw e;
                 }
-                throw e;
+            });
+        }
+    }
+
+    /** Runs a check that connects to a server. Repeats it only if held connections have left no memory for its client. */
+    <T> T withRoom(Callable<T> check) {
+        return cluster.eventually("a server accepts the client of a check", () -> {
+            try {
+                return check.call();
+            } catch (Exception e) {
+                if (makeRoomAfter(e)) {
+                    throw e;
+                }
+                throw new AssertionError(e);
             }
         });
+    }
+
+    /** Returns whether a client was refused for lack of memory, and held connections were closed for it. */
+    private boolean makeRoomAfter(Exception failure) {
+        return failure.toString().contains("no memory for a further client") && held.closeSome();
     }
 
     /** Closes the held connections, and waits for the clients. */

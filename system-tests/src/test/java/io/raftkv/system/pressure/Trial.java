@@ -63,8 +63,7 @@ final class Trial implements AutoCloseable {
             load.start();
             load.lasts(time);
             load.stop();
-            cluster.servers().forEach(load::makeRoomForClients);
-            cluster.servers().forEach(cluster::awaitPing);
+            cluster.servers().forEach(load::awaitPing);
             if (cluster.setup().areNodes() && !hasVictim) {
                 assertThat(cluster.termAndSessions())
                         .as("the coordinator beside full servers")
@@ -74,7 +73,7 @@ final class Trial implements AutoCloseable {
 
             List<String> differences = new ArrayList<>();
             for (int server : cluster.servers()) {
-                Audit.difference(cluster, server).ifPresent(differences::add);
+                load.withRoom(() -> Audit.difference(cluster, server)).ifPresent(differences::add);
             }
             phases.end("audit");
 
