@@ -245,6 +245,7 @@ class ImportIT {
                 redis.keys.call("SELECT", 0);
                 redis.keys.call("SET", "a", "zero");
                 Stream.of(commands.split(", ")).forEach(command -> redis.keys.call((Object[]) command.split(" ")));
+                redis.awaitInfo("persistence", "rdb_bgsave_in_progress:0"); // That of the last import.
                 redis.keys.call("SAVE");
                 assertThat(cluster.raftkv("import", "--plain", "--replace", redis.folder.resolve("dump.rdb"))
                                 .failed(1))
