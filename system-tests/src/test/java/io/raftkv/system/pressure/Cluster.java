@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -310,10 +311,17 @@ final class Cluster implements AutoCloseable {
     }
 
     void awaitPing(int server) {
+        awaitPing(server, failure -> {});
+    }
+
+    void awaitPing(int server, Consumer<IOException> afterFailure) {
         for (int port : List.of(server, plainPort(server))) {
             eventually("PING replies at port " + port, () -> {
                 try (Connection connection = new Connection(port)) {
                     return connection.require("PING");
+                } catch (IOException e) {
+                    afterFailure.accept(e);
+                    throw e;
                 }
             });
         }

@@ -195,16 +195,7 @@ final class Load implements AutoCloseable {
 
     /** Waits until both ports of a server reply. Closes held connections while they leave it no memory for a further client. */
     void awaitPing(int server) {
-        for (int port : List.of(server, Cluster.plainPort(server))) {
-            cluster.eventually("port " + port + " accepts clients", () -> {
-                try (Connection connection = new Connection(port)) {
-                    return connection.require("PING");
-                } catch (IOException e) {
-                    makeRoomAfter(e);
-                    throw e;
-                }
-            });
-        }
+        cluster.awaitPing(server, this::makeRoomAfter);
     }
 
     /** Runs a check that connects to a server. Repeats it only if held connections have left no memory for its client. */
