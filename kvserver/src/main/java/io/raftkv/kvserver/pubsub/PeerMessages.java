@@ -6,12 +6,16 @@ import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.cluster.Topology;
 import io.raftkv.ledger.Account;
 import io.raftkv.protocol.Feature;
+import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
+import io.raftkv.resp.link.Link;
+import io.raftkv.resp.link.LinkPolicy;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -29,6 +33,17 @@ public final class PeerMessages {
 
     private static final byte[] PUBSUB = "RKV.PUBSUB".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] EVENT = "EVENT".getBytes(StandardCharsets.US_ASCII);
+
+    /** Enough for a TLS handshake on a busy machine. */
+    private static final int SECOND_ATTEMPT_MS = 5_000;
+
+    /**
+     * The result of a command at the other servers.
+     *
+     * @param values the replies that have arrived in time
+     * @param missing the servers that have sent none, or an error
+     */
+    public record Replies(List<RespValue> values, List<HostPort> missing) {}
 
     private final ShardTable table;
     private final Account account;
@@ -76,14 +91,35 @@ public final class PeerMessages {
 
     /** Sends a command to all other servers. Returns the replies that arrive in time; never fails. */
     public CompletableFuture<List<RespValue>> ask(byte[]... command) {
-        List<CompletableFuture<RespValue>> replies = send(command);
-        return CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new))
+        return survey(command).thenApply(Replies::values);
+    }
+
+    /** Like {@link #ask}, and also says who has not replied. */
+    public CompletableFuture<Replies> survey(byte[]... command) {
+        Map<HostPort, CompletableFuture<RespValue>> sent = send(command);
+        return CompletableFuture.allOf(sent.values().toArray(CompletableFuture[]::new))
                 .completeOnTimeout(null, PeerLink.PATIENCE_MS, TimeUnit.MILLISECONDS)
-                .handle((done, failure) -> replies.stream()
-                        .map(reply ->
-                                reply.exceptionally(lost -> RespValue.nil()).getNow(RespValue.nil()))
-                        .filter(reply -> !reply.isNull() && !reply.isError())
-                        .toList());
+                .handle((done, failure) -> {
+                    Replies replies = new Replies(new ArrayList<>(), new ArrayList<>());
+                    sent.forEach((server, reply) -> {
+                        if (!reply.isDone() || reply.isCompletedExceptionally()) {
+                            replies.missing.add(server);
+                        } else if (!reply.join().isNull()) {
+                            replies.values.add(reply.join());
+                        }
+                    });
+                    return replies;
+                });
+    }
+
+    /** Repeats a command for a server that is missing in a {@link #survey}. It gets its own connection, so it waits behind no messages. */
+    public CompletableFuture<RespValue> askAgain(HostPort server, String... command) {
+        EventLoop ofLink = Objects.requireNonNull(loop);
+        Link link = table.peers().link(ofLink, server, RespClient.Options.DEFAULT, LinkPolicy.NONE);
+        return CompletableFuture.completedFuture(command)
+                .thenComposeAsync(
+                        same -> link.ask(SECOND_ATTEMPT_MS, same).whenComplete((reply, failure) -> link.close()),
+                        ofLink);
     }
 
     /** Receives a {@link Greeting}. Returns whether the next message goes to that server; never fails. */
@@ -101,25 +137,26 @@ public final class PeerMessages {
         });
     }
 
-    private List<CompletableFuture<RespValue>> send(byte[]... command) {
+    private Map<HostPort, CompletableFuture<RespValue>> send(byte[]... command) {
         EventLoop ofNewLinks = loop;
-        List<CompletableFuture<RespValue>> replies = new ArrayList<>();
+        Map<HostPort, CompletableFuture<RespValue>> replies = new LinkedHashMap<>();
         if (ofNewLinks == null) {
             return replies; // This server has never had a client.
         }
-        Set<HostPort> unlisted = new HashSet<>(started);
         for (Topology.Node node : table.topology().nodes()) {
-            unlisted.remove(node.address());
             if (!node.self()) {
-                replies.add(linkTo(node.address(), ofNewLinks).send(command));
+                replies.put(node.address(), linkTo(node.address(), ofNewLinks).send(command));
             }
         }
-        for (HostPort server : unlisted) {
+        for (HostPort server : started) {
+            if (replies.containsKey(server) || server.equals(table.self())) {
+                continue;
+            }
             if (!table.state().servers().containsKey(server.toString())) {
                 started.remove(server); // A server of another cluster may get its address.
                 continue;
             }
-            replies.add(linkTo(server, ofNewLinks).send(command).whenComplete((reply, failure) -> {
+            replies.put(server, linkTo(server, ofNewLinks).send(command).whenComplete((reply, failure) -> {
                 if (failure != null) {
                     started.remove(server);
                 }

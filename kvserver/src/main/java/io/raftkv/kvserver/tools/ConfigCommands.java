@@ -100,14 +100,14 @@ final class ConfigCommands {
             }
         }
         try {
-            CompletableFuture<?> changed = changer.set(changes, connection.isAtSecondPort());
+            CompletableFuture<RespValue> changed = changer.set(changes, connection.isAtSecondPort());
             String wanted = newPassword;
 
             Runnable confirm = () -> {
                 if (wanted == null) {
-                    reply.ok();
+                    reply.send(changed.join());
                 } else {
-                    password.set(wanted, reply);
+                    password.set(connection, wanted, result -> reply.send(result.isError() ? result : changed.join()));
                 }
             };
             if (changed.isDone()) {

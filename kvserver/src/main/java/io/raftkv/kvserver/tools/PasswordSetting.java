@@ -2,8 +2,10 @@ package io.raftkv.kvserver.tools;
 
 import io.raftkv.access.User;
 import io.raftkv.access.UserGate;
-import io.raftkv.resp.Reply;
+import io.raftkv.resp.RespConnection;
+import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
+import java.util.function.Consumer;
 
 /**
  * The setting {@code requirepass} of CONFIG: the password of the default user. The users belong to the whole cluster, and so does a change of
@@ -29,9 +31,9 @@ final class PasswordSetting {
     }
 
     /** Changes the password, and replies when this server uses the new one. An empty password means that clients need none. */
-    void set(String password, Reply reply) {
+    void set(RespConnection connection, String password, Consumer<RespValue> reply) {
         byte[][] rules = {bytes("resetpass"), bytes(password.isEmpty() ? "nopass" : ">" + password)};
-        gate.set(reply.connection(), User.DEFAULT_NAME, User.rules(rules, 0), reply::send);
+        gate.set(connection, User.DEFAULT_NAME, User.rules(rules, 0), reply);
     }
 
     private static byte[] bytes(String text) {

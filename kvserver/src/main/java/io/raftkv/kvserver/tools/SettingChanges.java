@@ -158,11 +158,12 @@ public final class SettingChanges {
     }
 
     /**
-     * Changes all settings or none. The result completes when all servers that reply in time use them, and never fails.
+     * Changes all settings of this server or none, and brings them to the others.
      *
      * @param isPlain whether the client sees one Redis. If the cluster cannot store the settings, they are still passed to all servers
+     * @return the reply for the client: an error if a running server may lack a limit, which it cannot read later. Never fails
      */
-    CompletableFuture<?> set(List<Map.Entry<String, String>> changes, boolean isPlain) throws CommandException {
+    CompletableFuture<RespValue> set(List<Map.Entry<String, String>> changes, boolean isPlain) throws CommandException {
         Map<String, String> ofCluster = new TreeMap<>();
         Map<String, String> limits = new TreeMap<>();
         settings.set(changes).forEach((row, text) -> {
@@ -172,9 +173,10 @@ public final class SettingChanges {
                 limits.put(row.redisName(), text);
             }
         });
-        return limits.isEmpty()
-                ? store(ofCluster, isPlain)
-                : CompletableFuture.allOf(passOn(limits), store(ofCluster, true));
+        CompletableFuture<RespValue> passed = limits.isEmpty()
+                ? CompletableFuture.completedFuture(RespValue.ok())
+                : new PassedSettings(peers, shards.table, limits).sendAndConfirm();
+        return store(ofCluster, isPlain).thenCompose(stored -> passed);
     }
 
     private CompletableFuture<?> store(Map<String, String> ofCluster, boolean isPlain) {
@@ -186,29 +188,14 @@ public final class SettingChanges {
                 .thenCompose(asked -> asked);
     }
 
-    private CompletableFuture<List<RespValue>> notStored(
-            Map<String, String> values, Throwable failure, boolean isPlain) {
+    private CompletableFuture<?> notStored(Map<String, String> values, Throwable failure, boolean isPlain) {
         LOG.warn(
                 "the cluster has not stored the settings {}, so a restart before it has would undo their change: {}",
                 values.keySet(),
                 RespClient.causeOf(failure).getMessage());
-        return isPlain ? passOn(values) : CompletableFuture.completedFuture(List.of());
-    }
-
-    private CompletableFuture<List<RespValue>> passOn(Map<String, String> values) {
-        List<byte[]> command = new ArrayList<>(List.of(bytes("CONFIG"), bytes("SET")));
-        values.forEach((name, value) -> command.addAll(List.of(bytes(name), bytes(value))));
-        int others = shards.table.topology().nodes().size() - 1;
-        return peers.ask(command.toArray(byte[][]::new)).thenApply(replies -> {
-            if (replies.size() < others) {
-                LOG.warn(
-                        "only {} of {} other servers have confirmed the settings {}; see: raftkv ctl config",
-                        replies.size(),
-                        others,
-                        values.keySet());
-            }
-            return replies;
-        });
+        return isPlain
+                ? new PassedSettings(peers, shards.table, values).send()
+                : CompletableFuture.completedFuture(null);
     }
 
     /** Reads the settings of the cluster again. */

@@ -118,11 +118,14 @@ final class SettingReports {
             return CompletableFuture.completedFuture(List.of());
         }
         ConfigReport own = own();
-        return peers.ask(ConfigReport.COMMAND.getBytes(StandardCharsets.US_ASCII))
-                .thenApply(replies -> replies.size() + 1 < servers.size()
-                        ? List.of()
-                        : Stream.concat(Stream.of(own), replies.stream().map(ConfigReport::of))
-                                .toList());
+        return peers.survey(ConfigReport.COMMAND.getBytes(StandardCharsets.US_ASCII))
+                .thenApply(replies ->
+                        !replies.missing().isEmpty() || replies.values().size() + 1 < servers.size()
+                                ? List.of()
+                                : Stream.concat(
+                                                Stream.of(own),
+                                                replies.values().stream().map(ConfigReport::of))
+                                        .toList());
     }
 
     /** Returns the values that an upgraded cluster can store without changing a node. */
