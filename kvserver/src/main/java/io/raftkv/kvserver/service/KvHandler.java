@@ -53,7 +53,7 @@ public final class KvHandler implements RespHandler {
     private final Monitors monitors = new Monitors();
     private final ClientPause pause = new ClientPause(this::execute);
     private final ServerMemory memory;
-    private final MemoryGate memoryGate;
+    private final OrderGate gates;
     private final SkippedWrites skipped;
 
     private final UserGate gate;
@@ -82,7 +82,7 @@ public final class KvHandler implements RespHandler {
         gate.onChange(KvHandler::rightsChanged);
         memory = shards.memory;
         skipped = new SkippedWrites(shards);
-        memoryGate = new MemoryGate(memory, () -> shards.table.groups().size(), this::executeNow);
+        gates = new OrderGate(new MemoryGate(memory, () -> shards.table.groups().size(), this::executeNow));
         activity = new ServerActivity(statistics, shards.memory);
         messages = new ClientMessages(shards, access.log(), statistics, monitors);
         tools = new ToolCommands(shards, config, shared, statistics, activity, monitors, pause, messages, gate);
@@ -242,7 +242,7 @@ public final class KvHandler implements RespHandler {
     }
 
     private void execute(RespConnection connection, byte[][] args, Reply reply) {
-        memoryGate.command(connection, args, reply);
+        gates.command(connection, args, reply);
     }
 
     private void executeNow(RespConnection connection, byte[][] args, Reply reply) {

@@ -5,6 +5,7 @@ import io.raftkv.kvserver.pubsub.PubSub;
 import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.Transaction;
+import io.raftkv.kvserver.script.Script;
 import io.raftkv.kvserver.script.ScriptHeap;
 import io.raftkv.ledger.Account;
 import io.raftkv.ledger.Claim;
@@ -30,6 +31,9 @@ final class MemoryGate implements CommandHandler {
     /** A shorter transaction is as cheap as the request itself. */
     private static final int FREE_BYTES = 16 << 10;
 
+    private static final String TOO_LONG =
+            "ERR the scripts or libraries are too long; the limit for each is " + Script.MAX_BYTES + " bytes";
+
     /** The commands that keep memory outside of a transaction. */
     private static final CommandNameMap<Boolean> KEEPING = new CommandNameMap<>();
 
@@ -42,8 +46,15 @@ final class MemoryGate implements CommandHandler {
     private final IntSupplier replicas;
     private final CommandHandler next;
 
-    /** @param isKept whether the memory stays taken until the reply; otherwise the command counts what it keeps */
-    private record Need(Account account, long bytes, boolean isKept) {}
+    /**
+     * @param isKept whether the memory stays taken until the reply; otherwise the command counts what it keeps
+     * @param isTooLong whether more memory would not help, see {@link ScriptHeap#isTooLong}
+     */
+    private record Need(Account account, long bytes, boolean isKept, boolean isTooLong) {
+        Need(Account account, long bytes, boolean isKept) {
+            this(account, bytes, isKept, false);
+        }
+    }
 
     /** @param replicas returns the number of shards on this server */
     MemoryGate(ServerMemory memory, IntSupplier replicas, CommandHandler next) {
@@ -76,7 +87,9 @@ final class MemoryGate implements CommandHandler {
             RequestSize total = transaction.total;
             long bytes =
                     RequestHeap.of(total.bytes(), total.arguments()) - total.heapBytes() + transaction.scripts.bytes();
-            return bytes <= FREE_BYTES || transaction.isBroken ? null : new Need(memory.heldRequests, bytes, true);
+            return bytes <= FREE_BYTES || transaction.isBroken
+                    ? null
+                    : new Need(memory.heldRequests, bytes, true, transaction.scripts.isTooLong());
         }
         RequestSize size = RequestSize.of(args);
         if (transaction != null) {
@@ -93,8 +106,10 @@ final class MemoryGate implements CommandHandler {
             case "subscribe", "psubscribe", "ssubscribe" ->
                 new Need(memory.subscriptions, size.bytes() + PubSub.NAME_BYTES * size.arguments(), false);
             default -> {
-                long bytes = scriptsOf(name, args).bytes();
-                yield bytes == 0 ? null : new Need(memory.heldRequests, bytes, true);
+                ScriptHeap scripts = scriptsOf(name, args);
+                yield scripts.bytes() == 0
+                        ? null
+                        : new Need(memory.heldRequests, scripts.bytes(), true, scripts.isTooLong());
             }
         };
     }
@@ -130,7 +145,8 @@ final class MemoryGate implements CommandHandler {
             if (outcome == Claim.Outcome.GRANTED) {
                 execute(need, args, reply);
             } else {
-                TransactionCommands.refuse(connection, args[0], "OOM " + claim.refusal(), reply);
+                TransactionCommands.refuse(
+                        connection, args[0], need.isTooLong ? TOO_LONG : "OOM " + claim.refusal(), reply);
             }
         } finally {
             connection.resumeInput();

@@ -10,9 +10,10 @@ import io.raftkv.rdb.RdbCode;
  *
  * @param keptBytes what the shards of a server keep
  * @param compilerBytes what the compiler needs for the longest text, including its code
+ * @param isTooLong whether the shards will refuse a text, however much memory they have
  */
-public record ScriptHeap(long keptBytes, long compilerBytes) {
-    public static final ScriptHeap NONE = new ScriptHeap(0, 0);
+public record ScriptHeap(long keptBytes, long compilerBytes, boolean isTooLong) {
+    public static final ScriptHeap NONE = new ScriptHeap(0, 0, false);
 
     /** So many tokens fit into the room that a server leaves for work. */
     private static final int FREE_TOKENS = 1 << 16;
@@ -27,7 +28,7 @@ public record ScriptHeap(long keptBytes, long compilerBytes) {
     }
 
     private static ScriptHeap toCompile(long tokens) {
-        return tokens <= FREE_TOKENS ? NONE : new ScriptHeap(0, LuaScript.TOKEN_BYTES * tokens);
+        return tokens <= FREE_TOKENS ? NONE : new ScriptHeap(0, LuaScript.TOKEN_BYTES * tokens, false);
     }
 
     /** Returns the need of SCRIPT LOAD or FUNCTION LOAD. */
@@ -37,7 +38,7 @@ public record ScriptHeap(long keptBytes, long compilerBytes) {
         long each =
                 Math.max((long) TEXT_COPIES * text.length, text.length + Math.min(code, ScriptCompiler.SHARED_BYTES));
         long compiler = toCompile(tokens).compilerBytes;
-        return new ScriptHeap(shards * each + (compiler == 0 ? code : 0), compiler);
+        return new ScriptHeap(shards * each + (compiler == 0 ? code : 0), compiler, text.length > Script.MAX_BYTES);
     }
 
     /** Returns the need of FUNCTION RESTORE. The texts may be compressed, so the length of the payload says little. */
@@ -50,14 +51,17 @@ public record ScriptHeap(long keptBytes, long compilerBytes) {
             }
             return sum;
         } catch (BadDumpException e) { // The shards refuse it too, but first they read what they can.
-            return e.isTooLarge() ? sum.plus(new ScriptHeap((long) shards * DumpInput.MAX_HEAP_BYTES, 0)) : sum;
+            return e.isTooLarge() ? sum.plus(new ScriptHeap((long) shards * DumpInput.MAX_HEAP_BYTES, 0, true)) : sum;
         }
     }
 
     /** Texts are compiled one after the other, so only their code adds up. */
     public ScriptHeap plus(ScriptHeap other) {
         long code = Math.min(compilerBytes, other.compilerBytes) / CODE_PART;
-        return new ScriptHeap(keptBytes + other.keptBytes + code, Math.max(compilerBytes, other.compilerBytes));
+        return new ScriptHeap(
+                keptBytes + other.keptBytes + code,
+                Math.max(compilerBytes, other.compilerBytes),
+                isTooLong || other.isTooLong);
     }
 
     public long bytes() {
