@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Sends the requests of a {@link MoveGate} over one connection to each server. A connection is closed after a failure, and when it is idle.
+ * Sends requests, such as those of a {@link MoveGate}, over one connection to each server. A connection is closed after a failure, and when it is idle.
  *
  * <p>Threads: any. The connections belong to one event loop.
  */

@@ -2,24 +2,22 @@ package io.raftkv.kvserver.pubsub;
 
 import io.netty.channel.EventLoop;
 import io.raftkv.config.HostPort;
+import io.raftkv.kvserver.cluster.PeerCalls;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.cluster.Topology;
 import io.raftkv.ledger.Account;
 import io.raftkv.protocol.Feature;
-import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
-import io.raftkv.resp.link.Link;
-import io.raftkv.resp.link.LinkPolicy;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,16 +32,13 @@ public final class PeerMessages {
     private static final byte[] PUBSUB = "RKV.PUBSUB".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] EVENT = "EVENT".getBytes(StandardCharsets.US_ASCII);
 
-    /** Enough for a TLS handshake on a busy machine. */
-    private static final int SECOND_ATTEMPT_MS = 5_000;
-
     /**
      * The result of a command at the other servers.
      *
      * @param values the replies that have arrived in time
-     * @param missing the servers that have sent none, or an error
+     * @param isComplete whether each server has sent one that is no error
      */
-    public record Replies(List<RespValue> values, List<HostPort> missing) {}
+    public record Replies(List<RespValue> values, boolean isComplete) {}
 
     private final ShardTable table;
     private final Account account;
@@ -52,6 +47,7 @@ public final class PeerMessages {
     private final Set<HostPort> started = ConcurrentHashMap.newKeySet();
 
     private volatile @Nullable EventLoop loop;
+    private @Nullable PeerCalls calls;
 
     public PeerMessages(ShardTable table, Account account) {
         this.account = account;
@@ -94,32 +90,27 @@ public final class PeerMessages {
         return survey(command).thenApply(Replies::values);
     }
 
-    /** Like {@link #ask}, and also says who has not replied. */
+    /** Like {@link #ask}, and also says whether all have replied. */
     public CompletableFuture<Replies> survey(byte[]... command) {
-        Map<HostPort, CompletableFuture<RespValue>> sent = send(command);
-        return CompletableFuture.allOf(sent.values().toArray(CompletableFuture[]::new))
+        Collection<CompletableFuture<RespValue>> sent = send(command).values();
+        return CompletableFuture.allOf(sent.toArray(CompletableFuture[]::new))
                 .completeOnTimeout(null, PeerLink.PATIENCE_MS, TimeUnit.MILLISECONDS)
-                .handle((done, failure) -> {
-                    Replies replies = new Replies(new ArrayList<>(), new ArrayList<>());
-                    sent.forEach((server, reply) -> {
-                        if (!reply.isDone() || reply.isCompletedExceptionally()) {
-                            replies.missing.add(server);
-                        } else if (!reply.join().isNull()) {
-                            replies.values.add(reply.join());
-                        }
-                    });
-                    return replies;
-                });
+                .handle((done, failure) -> sent.stream()
+                        .map(reply ->
+                                reply.exceptionally(lost -> RespValue.nil()).getNow(RespValue.nil()))
+                        .filter(reply -> !reply.isNull() && !reply.isError())
+                        .toList())
+                .thenApply(values -> new Replies(values, values.size() == sent.size()));
     }
 
-    /** Repeats a command for a server that is missing in a {@link #survey}. It gets its own connection, so it waits behind no messages. */
-    public CompletableFuture<RespValue> askAgain(HostPort server, String... command) {
-        EventLoop ofLink = Objects.requireNonNull(loop);
-        Link link = table.peers().link(ofLink, server, RespClient.Options.DEFAULT, LinkPolicy.NONE);
-        return CompletableFuture.completedFuture(command)
-                .thenComposeAsync(
-                        same -> link.ask(SECOND_ATTEMPT_MS, same).whenComplete((reply, failure) -> link.close()),
-                        ofLink);
+    /** Sends a command to all other servers as {@link PeerCalls}. So it waits behind no messages, is never dropped, and can return an error. */
+    public synchronized Map<HostPort, CompletableFuture<RespValue>> call(String... command) {
+        return toAll((server, ofNewLinks) -> {
+            if (calls == null) {
+                calls = new PeerCalls(table.peers(), ofNewLinks);
+            }
+            return calls.send(server, command);
+        });
     }
 
     /** Receives a {@link Greeting}. Returns whether the next message goes to that server; never fails. */
@@ -138,6 +129,11 @@ public final class PeerMessages {
     }
 
     private Map<HostPort, CompletableFuture<RespValue>> send(byte[]... command) {
+        return toAll((server, ofNewLink) -> linkTo(server, ofNewLink).send(command));
+    }
+
+    private Map<HostPort, CompletableFuture<RespValue>> toAll(
+            BiFunction<HostPort, EventLoop, CompletableFuture<RespValue>> sender) {
         EventLoop ofNewLinks = loop;
         Map<HostPort, CompletableFuture<RespValue>> replies = new LinkedHashMap<>();
         if (ofNewLinks == null) {
@@ -145,7 +141,7 @@ public final class PeerMessages {
         }
         for (Topology.Node node : table.topology().nodes()) {
             if (!node.self()) {
-                replies.put(node.address(), linkTo(node.address(), ofNewLinks).send(command));
+                replies.put(node.address(), sender.apply(node.address(), ofNewLinks));
             }
         }
         for (HostPort server : started) {
@@ -156,7 +152,7 @@ public final class PeerMessages {
                 started.remove(server); // A server of another cluster may get its address.
                 continue;
             }
-            replies.put(server, linkTo(server, ofNewLinks).send(command).whenComplete((reply, failure) -> {
+            replies.put(server, sender.apply(server, ofNewLinks).whenComplete((reply, failure) -> {
                 if (failure != null) {
                     started.remove(server);
                 }

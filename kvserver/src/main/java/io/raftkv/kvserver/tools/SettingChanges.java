@@ -37,6 +37,7 @@ public final class SettingChanges {
     private final PeerMessages peers;
     private final LocalShards shards;
     private final SettingReports reports;
+    final SharedLimits sharedLimits;
     private final @Nullable NodeConfiguration node;
     /** The last values of the cluster. */
     private Map<String, String> received = Map.of();
@@ -49,6 +50,7 @@ public final class SettingChanges {
         this.peers = peers;
         this.shards = shards;
         this.node = shared.node();
+        this.sharedLimits = new SharedLimits(settings, peers, shards.table);
         this.reports = new SettingReports(settings, shards, users, peers, node);
     }
 
@@ -173,9 +175,8 @@ public final class SettingChanges {
                 limits.put(row.redisName(), text);
             }
         });
-        CompletableFuture<RespValue> passed = limits.isEmpty()
-                ? CompletableFuture.completedFuture(RespValue.ok())
-                : new PassedSettings(peers, shards.table, limits).sendAndConfirm();
+        CompletableFuture<RespValue> passed =
+                limits.isEmpty() ? CompletableFuture.completedFuture(RespValue.ok()) : sharedLimits.change(limits);
         return store(ofCluster, isPlain).thenCompose(stored -> passed);
     }
 
@@ -193,9 +194,14 @@ public final class SettingChanges {
                 "the cluster has not stored the settings {}, so a restart before it has would undo their change: {}",
                 values.keySet(),
                 RespClient.causeOf(failure).getMessage());
-        return isPlain
-                ? new PassedSettings(peers, shards.table, values).send()
-                : CompletableFuture.completedFuture(null);
+        return isPlain ? passOn(values) : CompletableFuture.completedFuture(null);
+    }
+
+    /** A server that misses the values reads them when the cluster has stored them. */
+    private CompletableFuture<?> passOn(Map<String, String> values) {
+        List<byte[]> command = new ArrayList<>(List.of(bytes("CONFIG"), bytes("SET")));
+        values.forEach((name, value) -> command.addAll(List.of(bytes(name), bytes(value))));
+        return peers.ask(command.toArray(byte[][]::new));
     }
 
     /** Reads the settings of the cluster again. */

@@ -119,13 +119,12 @@ final class SettingReports {
         }
         ConfigReport own = own();
         return peers.survey(ConfigReport.COMMAND.getBytes(StandardCharsets.US_ASCII))
-                .thenApply(replies ->
-                        !replies.missing().isEmpty() || replies.values().size() + 1 < servers.size()
-                                ? List.of()
-                                : Stream.concat(
-                                                Stream.of(own),
-                                                replies.values().stream().map(ConfigReport::of))
-                                        .toList());
+                .thenApply(replies -> !replies.isComplete() || replies.values().size() + 1 < servers.size()
+                        ? List.of()
+                        : Stream.concat(
+                                        Stream.of(own),
+                                        replies.values().stream().map(ConfigReport::of))
+                                .toList());
     }
 
     /** Returns the values that an upgraded cluster can store without changing a node. */

@@ -164,6 +164,7 @@ public final class ToolCommands {
             Handlers.add(rows, "rkv.reserve", new ReserveCommand(new ArrivingShards(table, shards.memory, freeDisk())));
             Handlers.add(rows, "rkv.clients", plainClients::forPeer);
             Handlers.add(rows, "rkv.settings", settings::forPeer);
+            Handlers.add(rows, "rkv.limits", changes.sharedLimits::forPeer);
             Handlers.add(rows, "rkv.config", settings.report(rows));
             Handlers.add(rows, "rkv.sentinel", sentinel::forPeer);
         } else {

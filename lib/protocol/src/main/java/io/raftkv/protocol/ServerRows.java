@@ -407,6 +407,13 @@ final class ServerRows {
                         "admin",
                         "internal")
                 .keyless(
+                        "rkv.limits",
+                        -5,
+                        SHARED,
+                        "Sets limits that a plain client of another server has changed.",
+                        "admin",
+                        "internal")
+                .keyless(
                         "rkv.sentinel",
                         -6,
                         SHARED,

@@ -30,6 +30,7 @@ final class KnownCommands {
             Map.entry("rkv.config", Feature.SETTING_SOURCES),
             Map.entry("rkv.cut", Feature.SCRIPT_SAVES),
             Map.entry("rkv.feed", Feature.CHANGE_FEED),
+            Map.entry("rkv.limits", Feature.ORDERED_LIMITS),
             Map.entry("rkv.mark", Feature.SCRIPT_MARKS),
             Map.entry("rkv.reserve", Feature.ROOM_FOR_REPLICAS),
             Map.entry("rkv.share", Feature.ONE_KEYSPACE),

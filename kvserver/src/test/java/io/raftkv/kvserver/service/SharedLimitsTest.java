@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.command.Limits;
@@ -10,14 +11,13 @@ import io.raftkv.resp.RespServer;
 import io.raftkv.resp.RespValue;
 import io.raftkv.testkit.Patience;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** CONFIG SET at the plain port replies OK only if each running server has the limit. */
-class PassedLimitsTest {
+class SharedLimitsTest {
     private static final Consumer<Reply> REFUSE = reply -> reply.error("ERR too large");
     private static final Consumer<Reply> DISCONNECT =
             reply -> reply.connection().close();
@@ -35,6 +35,7 @@ class PassedLimitsTest {
                 .handler((connection, args, reply) -> reaction.accept(reply))
                 .start();
         server = new FakeServer(1, new Limits(1024, 1024), 1 << 30, new HostPort("127.0.0.1", other.port()));
+        server.client(); // The first client is that of server.call.
         client = server.plainClient();
     }
 
@@ -54,17 +55,31 @@ class PassedLimitsTest {
     }
 
     @Test
-    void aLostRequestIsSentAgain() throws Exception {
-        AtomicInteger requests = new AtomicInteger();
-        RespValue result = setLimit(reply -> {
-            if (requests.incrementAndGet() == 1) {
-                DISCONNECT.accept(reply);
-            } else {
-                reply.ok();
-            }
-        });
-        assertThat(result).isEqualTo(RespValue.ok());
-        assertThat(requests).hasValue(2);
+    void simultaneousChangesEndAlikeInAnyOrder() throws Exception {
+        assertThat(server.call("RKV.LIMITS", "7", "2", "maxmemory", "9000000")).isEqualTo(RespValue.ok());
+        assertThat(server.call("RKV.LIMITS", "7", "1", "maxmemory", "8000000", "maxdisk-mb", "5"))
+                .isEqualTo(RespValue.integer(7));
+        assertThat(call("CONFIG GET maxmemory maxdisk-mb").asList(RespValue::asText))
+                .containsExactly("maxmemory", "9000000", "maxdisk-mb", "5");
+    }
+
+    @Test
+    void theChangeOfARestartedServerWins() throws Exception {
+        assertThat(server.call("RKV.LIMITS", "7", "2", "maxmemory", "9000000")).isEqualTo(RespValue.ok());
+        try (FakeServer restarted = FakeServer.forwardingTo(server)) {
+            assertThat(Patience.get(restarted.plainClient().send("CONFIG", "SET", "maxmemory", "8000000")))
+                    .isEqualTo(RespValue.ok());
+        }
+        assertThat(call("CONFIG GET maxmemory").asList(RespValue::asText)).contains("8000000");
+    }
+
+    @Test
+    void aWrongRequestOfAPeerIsRefused() throws Exception {
+        for (String args :
+                List.of("x 1 maxmemory 8mb", "1 1 maxmemory 8mb maxdisk-mb", "1 1 timeout 5", "1 1 unknown 5")) {
+            assertThat(server.call(("RKV.LIMITS " + args).split(" ")).errorMessage())
+                    .startsWith("ERR use RKV.LIMITS");
+        }
     }
 
     @Test
@@ -90,8 +105,10 @@ class PassedLimitsTest {
     }
 
     @Test
-    void aServerThatCountsAsDownIsNoError() throws Exception {
+    void aServerThatCountsAsDownIsAnErrorOnlyIfItRefuses() throws Exception {
         server.table.setAlive(List.of());
         assertThat(setLimit(DISCONNECT)).isEqualTo(RespValue.ok());
+        // The reply counts only if it arrives within a second.
+        await().until(() -> setLimit(REFUSE).isError());
     }
 }
