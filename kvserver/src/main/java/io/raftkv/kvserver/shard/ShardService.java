@@ -137,7 +137,8 @@ public final class ShardService {
         this.looks = new ReadBatches(group, state, READ_MODE, this::look, this::unconfirmed);
         this.followerReads =
                 new ReadsAtFollower(group, state, reads, departures, locks, memory.cache(), this::redirectOrHold);
-        this.writes = new WriteProposer(group, state, sessions, memory, eviction);
+        this.writes = new WriteProposer(
+                group, state, sessions, memory, eviction, new MemoryReports(group, arrivals::get, this::retrySoon));
         this.writeHold = new WriteHold(group.loop(), state, held::letOthersPass);
         this.stopped = new StoppedWrites(group, state, memory, this::hold);
     }

@@ -42,6 +42,7 @@ final class WriteProposer {
     private final ServerMemory memory;
     private final PartProposals parts;
     private final KeyEviction eviction;
+    private final MemoryReports reports;
     private final StepThrottle slow = new StepThrottle();
     private final WriteBrake brake = new WriteBrake();
     /** {@link io.raftkv.kvserver.apply.CommandLog#addedBytes} when the last write of a client was proposed. */
@@ -52,7 +53,9 @@ final class WriteProposer {
             ShardStateMachine state,
             SessionMachine sessions,
             ServerMemory memory,
-            KeyEviction eviction) {
+            KeyEviction eviction,
+            MemoryReports reports) {
+        this.reports = reports;
         this.eviction = eviction;
         this.group = group;
         this.state = state;
@@ -82,6 +85,11 @@ final class WriteProposer {
         if (room != MemoryState.FREE && request.task.blocking() == null && canEvictionHelp()) {
             eviction.writeWaits();
             return AFTER_EVICTION; // Also a script, which may need memory.
+        } else if (room != MemoryState.FREE
+                && request.task.blocking() == null
+                && memory.state() == MemoryState.FREE
+                && reports.holds(request)) {
+            return LATER;
         } else if (takesMemory && room != MemoryState.FREE) {
             Bytes refused = CommandEncoder.noMemoryInPlaceOf(write);
             if (refused == null) {

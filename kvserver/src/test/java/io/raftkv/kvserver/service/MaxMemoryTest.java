@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.shard.FakeGroup;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import io.raftkv.testkit.Patience;
@@ -100,7 +101,7 @@ class MaxMemoryTest {
         server.groups.forEach(group -> group.followersLackMemory(true));
         assertThat(server.call("SET", "again", VALUE)).isEqualTo(OOM);
         assertThat(server.call("DEL", "again")).isEqualTo(RespValue.integer(1));
-        server.groups.forEach(group -> group.followersLackMemory(false));
+        server.groups.forEach(FakeGroup::outdateMemoryReports);
         assertThat(server.call("SET", "again", VALUE)).isEqualTo(RespValue.ok());
     }
 

@@ -40,6 +40,7 @@ public final class FakeGroup implements RaftGroup {
     private @Nullable GroupListener listener;
     private boolean keepsBack;
     private boolean lacksMemory;
+    private boolean hasOldReports;
     private boolean lacksDiskSpace;
     private @Nullable Supplier<RaftException> failure;
     private volatile @Nullable GroupFailure closing;
@@ -261,6 +262,9 @@ public final class FakeGroup implements RaftGroup {
 
     @Override
     public void read(ReadMode mode, Supplier<? extends @Nullable Object> query, Completion completion) {
+        if (hasOldReports && mode == ReadMode.LEADER) {
+            lacksMemory = false;
+        }
         answer(completion, () -> onMachine(() -> complete(completion, query, RaftException.QueryFailed::new)));
     }
 
@@ -272,6 +276,11 @@ public final class FakeGroup implements RaftGroup {
     /** Sets whether a majority of the followers lacks memory. */
     public void followersLackMemory(boolean lack) {
         onLoop(() -> lacksMemory = lack);
+    }
+
+    /** Lets the followers have memory, which the leader learns only with its next read. */
+    public void outdateMemoryReports() {
+        onLoop(() -> hasOldReports = true);
     }
 
     @Override

@@ -99,7 +99,7 @@ public abstract class Request {
     }
 
     /** 0 before {@link #arrived}. */
-    long arrival() {
+    public long arrival() {
         return arrival;
     }
 
