@@ -10,6 +10,7 @@ import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -144,12 +145,13 @@ public final class PeerMessages {
                 replies.put(node.address(), sender.apply(node.address(), ofNewLinks));
             }
         }
-        for (HostPort server : started) {
+        for (Iterator<HostPort> greeters = started.iterator(); greeters.hasNext(); ) {
+            HostPort server = greeters.next();
             if (replies.containsKey(server) || server.equals(table.self())) {
                 continue;
             }
             if (!table.state().servers().containsKey(server.toString())) {
-                started.remove(server); // A server of another cluster may get its address.
+                greeters.remove(); // A server of another cluster may get its address.
                 continue;
             }
             replies.put(server, sender.apply(server, ofNewLinks).whenComplete((reply, failure) -> {

@@ -77,8 +77,9 @@ final class SharedLimits {
                             .toList();
                     return errors.isEmpty()
                             ? RespValue.ok()
-                            : RespValue.error("ERR the change is in force, but these servers have not confirmed "
-                                    + String.join(", ", values.keySet()) + ": " + String.join(", ", errors));
+                            : RespValue.error(
+                                    "ERR the change is in force at some servers, but these have not confirmed "
+                                            + String.join(", ", values.keySet()) + ": " + String.join(", ", errors));
                 });
     }
 

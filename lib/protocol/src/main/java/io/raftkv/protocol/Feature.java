@@ -69,7 +69,7 @@ public enum Feature {
             6,
             "Large results count against `maxWriteBytes`, and let later writes wait. Sessions keep each result for 10 s at least. Long scripts are compiled as long writes. Sessions keep all digits of `INCREX`."),
     FIELD_COUNT_ERRORS(6, "`HGETEX` and `HSETEX` without fields have the errors of Redis."),
-    ORDERED_LIMITS(6, "All servers keep the same one of two simultaneous changes of `maxmemory`.");
+    ORDERED_LIMITS(6, "All servers keep the same one of two simultaneous changes of a limit such as `maxmemory`.");
 
     /** The level of the last row. */
     static final int NEWEST_LEVEL = 6;
