@@ -63,6 +63,11 @@ final class Announcements {
         wasUp.keySet().forEach(gone -> replica(SentinelChannel.SEEMS_DOWN, gone, master));
     }
 
+    /** Makes clients that still use this server as their master ask again. Lettuce ignores the same message about a master. */
+    void cutOff(HostPort self, HostPort master) {
+        replica(SentinelChannel.SEEMS_DOWN, self, master);
+    }
+
     private void replica(SentinelChannel channel, HostPort replica, HostPort master) {
         for (String name : names) {
             publisher.accept(channel, "slave " + replica + " " + words(replica) + " @ " + name + " " + words(master));

@@ -200,6 +200,7 @@ public final class Sentinel {
             cutOff();
         } else if (port != 0 && isUsed && roster.master() != 0 && silentTicks % CUT_OFF_TICKS == 0) {
             clients.dismissWaiting(); // Until an election ends, the other Sentinels send clients back here.
+            announceCutOff();
         }
     }
 
@@ -267,6 +268,7 @@ public final class Sentinel {
         if (silentTicks >= CUT_OFF_TICKS && roster.master() != 0) {
             LOG.info("the plain port reaches the leader of its databases again");
         }
+        Roster before = shown();
         silentTicks = 0;
         Roster.Server master = next.find(next.master());
         if (master == null) {
@@ -278,7 +280,7 @@ public final class Sentinel {
             announcements.masterChanged(announced, master.address(), quorum());
         }
         if (isUsed) {
-            announcements.replicasChanged(roster, next, master.address());
+            announcements.replicasChanged(before, next, master.address());
         }
         boolean wasReplica = isUsed && followed() != null;
         roster = next;
@@ -289,7 +291,7 @@ public final class Sentinel {
         settled.complete(null);
     }
 
-    /** Announces nothing, because the other Sentinels know better. Clients that ask meanwhile are corrected afterwards. */
+    /** Announces no master, because the other Sentinels know better. Clients that ask meanwhile are corrected afterwards. */
     private void cutOff() {
         Roster.Server guess = master();
         announced = guess == null ? address().withPort(0) : guess.address();
@@ -300,7 +302,16 @@ public final class Sentinel {
                     isUsed ? "closing its connections, so that clients of Sentinel go elsewhere" : "its commands wait");
             if (isUsed) {
                 clients.dismiss();
+                announceCutOff();
             }
+        }
+    }
+
+    /** The others may have announced a new master while this server still named itself to the clients that then asked. */
+    private void announceCutOff() {
+        Roster.Server guess = master();
+        if (guess != null) {
+            announcements.cutOff(address(), guess.address());
         }
     }
 
@@ -383,13 +394,18 @@ public final class Sentinel {
         return shards().findFirst().map(first -> first.members() / 2 + 1).orElse(1);
     }
 
+    /** Returns the roster as the clients of this Sentinel see it. */
+    private Roster shown() {
+        return silentTicks >= CUT_OFF_TICKS ? roster.withOnlyDown(table.serverId()) : roster;
+    }
+
     private synchronized View viewNow() {
         OptionalInt leaderless = shards().filter(one -> one.service() != Topology.Service.SERVED)
                 .mapToInt(Topology.Shard::number)
                 .findFirst();
         int missing = leaderless.orElse(reachesLeader() ? View.NONE : shard);
         boolean isCutOff = silentTicks >= CUT_OFF_TICKS;
-        Roster shown = isCutOff ? roster.withOnlyDown(table.serverId()) : roster;
+        Roster shown = shown();
         Roster.Server master = master();
         return new View(
                 table.serverId(),

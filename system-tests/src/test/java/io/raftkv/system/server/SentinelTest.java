@@ -255,6 +255,9 @@ class SentinelTest {
                         .toString())
                 .contains("s_down"));
         await().ignoreException(JedisConnectionException.class).until(() -> master(cluster, master) != master);
+        // Lettuce may have asked just before this server noticed its state, and asks again only after a message.
+        HostPort lost = cluster.plain(master);
+        messagesAfter(lost, () -> "+sdown slave " + lost + " 127.0.0.1 " + lost.port() + " @ any ");
         // A client returns if the other Sentinels have no new master yet.
         try (Jedis client = connect(cluster, master)) {
             assertThatThrownBy(() -> client.set("key", "returned"))
