@@ -332,7 +332,7 @@ public final class ShardService {
         if (instead == WriteProposer.LATER || instead == WriteProposer.AFTER_EVICTION) {
             refusal =
                     instead == WriteProposer.LATER ? "earlier commands take long" : "eviction frees too little memory";
-            hold(request);
+            takeBack(request, null);
         } else if (instead == WriteProposer.SLOWED) {
             refusal = "a snapshot or a long read keeps old pages, which use up the memory";
             hold(request);

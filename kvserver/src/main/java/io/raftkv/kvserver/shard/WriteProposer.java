@@ -86,7 +86,7 @@ final class WriteProposer {
             eviction.writeWaits();
             return AFTER_EVICTION; // Also a script, which may need memory.
         } else if (room != MemoryState.FREE
-                && request.task.blocking() == null
+                && (takesMemory || request.task.blocking() == null)
                 && memory.state() == MemoryState.FREE
                 && reports.holds(request)) {
             return LATER;

@@ -14,6 +14,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A server above {@code maxmemory}. */
 @Timeout(180)
@@ -92,17 +94,19 @@ class MaxMemoryTest {
         assertThat(server.call("EXISTS", "n")).isEqualTo(RespValue.integer(0));
     }
 
-    @Test
-    void refusesWritesThatTheFollowersHaveNoMemoryFor() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"SET again value", "BRPOPLPUSH {q}jobs {q}taken 0"})
+    void refusesWritesThatTheFollowersHaveNoMemoryFor(String write) throws Exception {
         for (int i = 0; i < keys / 2; i++) {
             server.call("DEL", "key" + i);
         }
         await().until(() -> server.call("SET", "again", VALUE), RespValue.ok()::equals);
+        assertThat(server.call("RPUSH", "{q}jobs", "job")).isEqualTo(RespValue.integer(1));
         server.groups.forEach(group -> group.followersLackMemory(true));
-        assertThat(server.call("SET", "again", VALUE)).isEqualTo(OOM);
+        assertThat(server.call(write.split(" "))).isEqualTo(OOM);
         assertThat(server.call("DEL", "again")).isEqualTo(RespValue.integer(1));
         server.groups.forEach(FakeGroup::outdateMemoryReports);
-        assertThat(server.call("SET", "again", VALUE)).isEqualTo(RespValue.ok());
+        assertThat(server.call(write.split(" "))).isIn(RespValue.ok(), RespValue.bulk("job"));
     }
 
     /** Without a limit for all connections together, transactions that never end could fill the heap. */
