@@ -9,6 +9,7 @@ import io.raftkv.resp.link.LinkPolicy;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Sends requests, such as those of a {@link MoveGate}, over one connection to each server. A connection is closed after a failure, and when it is idle.
@@ -18,6 +19,8 @@ import java.util.concurrent.CompletableFuture;
 public final class PeerCalls implements MoveGate.Peers {
     /** Enough for a TLS handshake on a busy machine. */
     private static final int PATIENCE_MS = 5_000;
+
+    private static final int PAUSE_MS = 500;
 
     private static final LinkPolicy POLICY = LinkPolicy.untilIdle(10_000);
 
@@ -37,6 +40,13 @@ public final class PeerCalls implements MoveGate.Peers {
     public CompletableFuture<RespValue> send(HostPort server, String[] command) {
         return CompletableFuture.completedFuture(command)
                 .thenComposeAsync(same -> linkTo(server).ask(PATIENCE_MS, same), loop);
+    }
+
+    /** Like {@link #send}, after a pause. Never completes if the loop ends meanwhile. */
+    public CompletableFuture<RespValue> sendLater(HostPort server, String[] command) {
+        return CompletableFuture.supplyAsync(
+                        () -> command, task -> loop.schedule(task, PAUSE_MS, TimeUnit.MILLISECONDS))
+                .thenCompose(same -> send(server, same));
     }
 
     private Link linkTo(HostPort server) {

@@ -14,6 +14,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -112,6 +113,11 @@ public final class PeerMessages {
             }
             return calls.send(server, command);
         });
+    }
+
+    /** Repeats a {@link #call} for one server, after a pause. */
+    public synchronized CompletableFuture<RespValue> callAgain(HostPort server, String... command) {
+        return Objects.requireNonNull(calls).sendLater(server, command);
     }
 
     /** Receives a {@link Greeting}. Returns whether the next message goes to that server; never fails. */

@@ -28,6 +28,8 @@ import org.slf4j.LoggerFactory;
  * <p>Each change has a Lamport timestamp. So all servers keep the same one of two simultaneous changes. A server that has missed changes, or has
  * restarted, learns that from the replies, and sends its change once more with a later timestamp.
  *
+ * <p>A server that does not reply may be cut off or paused. So it gets the change again until it replies, or its closed port shows that it has ended.
+ *
  * <p>Threads: any.
  */
 final class SharedLimits {
@@ -125,16 +127,43 @@ final class SharedLimits {
     /** Returns the replies of all servers, including this one. */
     private synchronized CompletableFuture<List<RespValue>> send(Map<String, String> values, long after) {
         Stamp stamp = new Stamp(Math.max(clock, after) + 1, table.serverId());
-        List<String> command = new ArrayList<>(
-                Feature.ORDERED_LIMITS.isIn(table.state().level())
+        boolean isOrdered = Feature.ORDERED_LIMITS.isIn(table.state().level());
+        List<String> words = new ArrayList<>(
+                isOrdered
                         ? List.of("RKV.LIMITS", Long.toString(stamp.clock), Long.toString(stamp.server))
                         : List.of("CONFIG", "SET"));
-        values.forEach((name, value) -> command.addAll(List.of(name, value)));
+        values.forEach((name, value) -> words.addAll(List.of(name, value)));
+        String[] command = words.toArray(String[]::new);
         List<CompletableFuture<RespValue>> replies = new ArrayList<>();
         replies.add(resultAt(table.self(), CompletableFuture.completedFuture(accept(stamp, values))));
-        peers.call(command.toArray(String[]::new)).forEach((server, reply) -> replies.add(resultAt(server, reply)));
+        peers.call(command).forEach((server, reply) -> {
+            replies.add(resultAt(server, reply));
+            if (isOrdered) {
+                repeatIfLost(reply, server, stamp, command);
+            }
+        });
         return CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new))
                 .thenApply(done -> replies.stream().map(CompletableFuture::join).toList());
+    }
+
+    private void repeatIfLost(CompletableFuture<RespValue> reply, HostPort server, Stamp stamp, String[] command) {
+        reply.whenComplete((result, failure) -> {
+            if (failure == null && result.isError()) {
+                LOG.warn("server {} has refused a limit of CONFIG SET: {}", server, result.errorMessage());
+            } else if (failure != null && !hasEnded(failure) && isDue(server, stamp)) {
+                repeatIfLost(peers.callAgain(server, command), server, stamp, command);
+            }
+        });
+    }
+
+    /** Returns whether a change is still in force, and a server still in the cluster. */
+    private synchronized boolean isDue(HostPort server, Stamp stamp) {
+        return stamps.containsValue(stamp) && table.state().servers().containsKey(server.toString());
+    }
+
+    /** The port of a server closes before its session ends. */
+    private static boolean hasEnded(Throwable failure) {
+        return RespClient.causeOf(failure) instanceof ConnectException;
     }
 
     /** An error names its server. A server that does not run causes none. */
@@ -142,12 +171,12 @@ final class SharedLimits {
         boolean isAlive = table.isAlive(server);
         return (isAlive ? reply : reply.copy().orTimeout(DOWN_PATIENCE_MS, TimeUnit.MILLISECONDS))
                 .exceptionally(failure -> {
-                    Throwable cause = RespClient.causeOf(failure);
-                    if (isAlive && !(cause instanceof ConnectException)) { // A port closes before the session ends.
-                        return RespValue.error(String.valueOf(cause.getMessage()));
+                    if (isAlive && !hasEnded(failure)) {
+                        return RespValue.error(
+                                String.valueOf(RespClient.causeOf(failure).getMessage()));
                     }
                     LOG.warn(
-                            "server {} is down, so it may miss a limit of CONFIG SET; repeat that when it is back",
+                            "server {} is down, so it may miss a limit of CONFIG SET; check that when it is back",
                             server);
                     return RespValue.ok();
                 })

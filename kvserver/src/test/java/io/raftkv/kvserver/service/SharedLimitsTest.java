@@ -10,7 +10,10 @@ import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespServer;
 import io.raftkv.resp.RespValue;
 import io.raftkv.testkit.Patience;
+import java.nio.charset.StandardCharsets;
+import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -25,6 +28,9 @@ class SharedLimitsTest {
     /** What the other server does with a request. */
     private volatile Consumer<Reply> reaction;
 
+    /** The last word of each request to the other server. */
+    private final List<String> received = new CopyOnWriteArrayList<>();
+
     private RespServer other;
     private FakeServer server;
     private RespClient client;
@@ -32,7 +38,10 @@ class SharedLimitsTest {
     @BeforeEach
     void start() throws Exception {
         other = RespServer.builder()
-                .handler((connection, args, reply) -> reaction.accept(reply))
+                .handler((connection, args, reply) -> {
+                    received.add(new String(args[args.length - 1], StandardCharsets.UTF_8));
+                    reaction.accept(reply);
+                })
                 .start();
         server = new FakeServer(1, new Limits(1024, 1024), 1 << 30, new HostPort("127.0.0.1", other.port()));
         server.client(); // The first client is that of server.call.
@@ -102,6 +111,14 @@ class SharedLimitsTest {
     void aStoppedServerIsNoErrorBeforeItsSessionEnds() throws Exception {
         other.close();
         assertThat(setLimit(REFUSE)).isEqualTo(RespValue.ok());
+    }
+
+    @Test
+    void aServerThatWasCutOffGetsTheLimitLater() throws Exception {
+        server.table.setAlive(List.of());
+        reaction = DISCONNECT;
+        assertThat(call("CONFIG SET maxmemory 9000000")).isEqualTo(RespValue.ok());
+        await().until(() -> Collections.frequency(received, "9000000") > 2);
     }
 
     @Test
