@@ -25,10 +25,11 @@ import org.slf4j.LoggerFactory;
 /**
  * Brings the settings of {@link SettingScope#SERVERS} to all running servers. Nothing stores them, so this needs no majority.
  *
- * <p>Each change has a Lamport timestamp. So all servers keep the same one of two simultaneous changes. A server that has missed changes, or has
- * restarted, learns that from the replies, and sends its change once more with a later timestamp.
+ * <p>Each change has a timestamp of a hybrid logical clock, and all servers keep the latest one. A server whose clock is behind learns that from
+ * the replies, and sends its change once more with a later timestamp.
  *
- * <p>A server that does not reply may be cut off or paused. So it gets the change again until it replies, or its closed port shows that it has ended.
+ * <p>A server that does not reply may be cut off or paused, so it gets the change again until it replies. Only the wall clocks order what has
+ * happened there meanwhile. A start counts as a change to the configured values.
  *
  * <p>Threads: any.
  */
@@ -45,11 +46,10 @@ final class SharedLimits {
     /** Of the last change of each setting. */
     private final Map<String, Stamp> stamps = new HashMap<>();
 
-    private long clock;
+    private final Stamp start = new Stamp(System.currentTimeMillis(), 0);
+    private long clock = start.clock;
 
     private record Stamp(long clock, long server) {
-        static final Stamp NONE = new Stamp(0, 0);
-
         boolean isAfter(Stamp other) {
             return clock != other.clock ? clock > other.clock : server > other.server;
         }
@@ -113,7 +113,7 @@ final class SharedLimits {
         }
         clock = Math.max(clock, stamp.clock);
         List<Map.Entry<String, String>> later = values.entrySet().stream()
-                .filter(value -> stamp.isAfter(stamps.getOrDefault(value.getKey(), Stamp.NONE)))
+                .filter(value -> stamp.isAfter(stamps.getOrDefault(value.getKey(), start)))
                 .toList();
         try {
             settings.set(later);
@@ -126,7 +126,7 @@ final class SharedLimits {
 
     /** Returns the replies of all servers, including this one. */
     private synchronized CompletableFuture<List<RespValue>> send(Map<String, String> values, long after) {
-        Stamp stamp = new Stamp(Math.max(clock, after) + 1, table.serverId());
+        Stamp stamp = new Stamp(Math.max(System.currentTimeMillis(), Math.max(clock, after) + 1), table.serverId());
         boolean isOrdered = Feature.ORDERED_LIMITS.isIn(table.state().level());
         List<String> words = new ArrayList<>(
                 isOrdered
@@ -150,7 +150,7 @@ final class SharedLimits {
         reply.whenComplete((result, failure) -> {
             if (failure == null && result.isError()) {
                 LOG.warn("server {} has refused a limit of CONFIG SET: {}", server, result.errorMessage());
-            } else if (failure != null && !hasEnded(failure) && isDue(server, stamp)) {
+            } else if (failure != null && isDue(server, stamp)) {
                 repeatIfLost(peers.callAgain(server, command), server, stamp, command);
             }
         });
@@ -161,19 +161,14 @@ final class SharedLimits {
         return stamps.containsValue(stamp) && table.state().servers().containsKey(server.toString());
     }
 
-    /** The port of a server closes before its session ends. */
-    private static boolean hasEnded(Throwable failure) {
-        return RespClient.causeOf(failure) instanceof ConnectException;
-    }
-
     /** An error names its server. A server that does not run causes none. */
     private CompletableFuture<RespValue> resultAt(HostPort server, CompletableFuture<RespValue> reply) {
         boolean isAlive = table.isAlive(server);
         return (isAlive ? reply : reply.copy().orTimeout(DOWN_PATIENCE_MS, TimeUnit.MILLISECONDS))
                 .exceptionally(failure -> {
-                    if (isAlive && !hasEnded(failure)) {
-                        return RespValue.error(
-                                String.valueOf(RespClient.causeOf(failure).getMessage()));
+                    Throwable cause = RespClient.causeOf(failure);
+                    if (isAlive && !(cause instanceof ConnectException)) { // A port closes before the session ends.
+                        return RespValue.error(String.valueOf(cause.getMessage()));
                     }
                     LOG.warn(
                             "server {} is down, so it may miss a limit of CONFIG SET; check that when it is back",

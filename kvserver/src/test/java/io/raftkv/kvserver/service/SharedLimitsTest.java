@@ -25,6 +25,9 @@ class SharedLimitsTest {
     private static final Consumer<Reply> DISCONNECT =
             reply -> reply.connection().close();
 
+    /** A time that no wall clock has reached. */
+    private static final long AHEAD = 1L << 60;
+
     /** What the other server does with a request. */
     private volatile Consumer<Reply> reaction;
 
@@ -65,21 +68,38 @@ class SharedLimitsTest {
 
     @Test
     void simultaneousChangesEndAlikeInAnyOrder() throws Exception {
-        assertThat(server.call("RKV.LIMITS", "7", "2", "maxmemory", "9000000")).isEqualTo(RespValue.ok());
-        assertThat(server.call("RKV.LIMITS", "7", "1", "maxmemory", "8000000", "maxdisk-mb", "5"))
-                .isEqualTo(RespValue.integer(7));
+        assertThat(server.call("RKV.LIMITS", "" + AHEAD, "2", "maxmemory", "9000000"))
+                .isEqualTo(RespValue.ok());
+        assertThat(server.call("RKV.LIMITS", "" + AHEAD, "1", "maxmemory", "8000000", "maxdisk-mb", "5"))
+                .isEqualTo(RespValue.integer(AHEAD));
         assertThat(call("CONFIG GET maxmemory maxdisk-mb").asList(RespValue::asText))
                 .containsExactly("maxmemory", "9000000", "maxdisk-mb", "5");
     }
 
     @Test
-    void theChangeOfARestartedServerWins() throws Exception {
-        assertThat(server.call("RKV.LIMITS", "7", "2", "maxmemory", "9000000")).isEqualTo(RespValue.ok());
-        try (FakeServer restarted = FakeServer.forwardingTo(server)) {
-            assertThat(Patience.get(restarted.plainClient().send("CONFIG", "SET", "maxmemory", "8000000")))
+    void theChangeOfAServerWhoseClockIsBehindWins() throws Exception {
+        assertThat(server.call("RKV.LIMITS", "" + AHEAD, "2", "maxmemory", "9000000"))
+                .isEqualTo(RespValue.ok());
+        try (FakeServer behind = FakeServer.forwardingTo(server)) {
+            assertThat(Patience.get(behind.plainClient().send("CONFIG", "SET", "maxmemory", "8000000")))
                     .isEqualTo(RespValue.ok());
         }
         assertThat(call("CONFIG GET maxmemory").asList(RespValue::asText)).contains("8000000");
+    }
+
+    @Test
+    void aLateChangeOverwritesNeitherAStartNorALaterChange() throws Exception {
+        RespValue configured = call("CONFIG GET maxmemory");
+        long start = server.call("RKV.LIMITS", "7", "2", "maxmemory", "9000000").asLong();
+        assertThat(call("CONFIG GET maxmemory")).isEqualTo(configured);
+
+        long earlier = start + 10;
+        await().until(() -> System.currentTimeMillis() > earlier);
+        assertThat(setLimit(Reply::ok)).isEqualTo(RespValue.ok());
+        assertThat(server.call("RKV.LIMITS", "" + earlier, "2", "maxmemory", "9000000")
+                        .asLong())
+                .isGreaterThan(earlier);
+        assertThat(call("CONFIG GET maxmemory").asList(RespValue::asText)).contains("8388608");
     }
 
     @Test
