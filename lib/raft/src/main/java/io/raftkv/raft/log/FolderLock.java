@@ -52,7 +52,7 @@ final class FolderLock implements Closeable {
         try {
             boolean isLocked = file.tryLock();
             String recorded = recordedProcess(file);
-            if (!isLocked || (!recorded.equals(SELF) && hasOpen(recorded, path))) {
+            if (!isLocked || (hasOpen(recorded, path) && !isSelf(recorded))) {
                 throw inUse(path, recorded);
             }
             file.truncate(0);
@@ -76,6 +76,11 @@ final class FolderLock implements Closeable {
         byte[] text = new byte[MAX_PID_BYTES];
         String pid = new String(text, 0, file.read(ByteBuffer.wrap(text), 0), StandardCharsets.US_ASCII).trim();
         return pid.matches("[0-9]+") ? pid : "";
+    }
+
+    /** A thread can get the id of a process that has ended. Linux then shows the files of this process under that id. */
+    private static boolean isSelf(String pid) {
+        return Files.exists(Path.of("/proc/self/task", pid));
     }
 
     /**

@@ -25,6 +25,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -70,6 +71,17 @@ class FileDiskTest {
                 .hasMessageContaining("process " + ProcessHandle.current().pid());
         first.log.close();
         second.open().log.close();
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void locksAFolderWhoseLastOwnerHadTheIdOfOneOfItsThreads() throws IOException {
+        Path thread = Path.of("/proc/thread-self").toRealPath().getFileName();
+        Path lock = Files.writeString(folder.resolve("LOCK"), thread.toString());
+
+        new FileDisk(folder).lock("LOCK").close();
+
+        assertThat(lock).hasContent(Long.toString(ProcessHandle.current().pid()));
     }
 
     @Test
