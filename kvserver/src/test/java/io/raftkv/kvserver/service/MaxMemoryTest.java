@@ -15,7 +15,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** A server above {@code maxmemory}. */
 @Timeout(180)
@@ -95,8 +96,8 @@ class MaxMemoryTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"SET again value", "BRPOPLPUSH {q}jobs {q}taken 0"})
-    void refusesWritesThatTheFollowersHaveNoMemoryFor(String write) throws Exception {
+    @MethodSource("writesAndReplies")
+    void refusesWritesThatTheFollowersHaveNoMemoryFor(String write, RespValue reply) throws Exception {
         for (int i = 0; i < keys / 2; i++) {
             server.call("DEL", "key" + i);
         }
@@ -106,7 +107,13 @@ class MaxMemoryTest {
         assertThat(server.call(write.split(" "))).isEqualTo(OOM);
         assertThat(server.call("DEL", "again")).isEqualTo(RespValue.integer(1));
         server.groups.forEach(FakeGroup::outdateMemoryReports);
-        assertThat(server.call(write.split(" "))).isIn(RespValue.ok(), RespValue.bulk("job"));
+        assertThat(server.call(write.split(" "))).isEqualTo(reply);
+    }
+
+    static List<Arguments> writesAndReplies() {
+        return List.of(
+                Arguments.of("SET again value", RespValue.ok()),
+                Arguments.of("BRPOPLPUSH {q}jobs {q}taken 0", RespValue.bulk("job")));
     }
 
     /** Without a limit for all connections together, transactions that never end could fill the heap. */
