@@ -1,5 +1,6 @@
 package io.raftkv.resp;
 
+import io.netty.buffer.Unpooled;
 import java.util.AbstractList;
 import java.util.Arrays;
 import java.util.List;
@@ -48,6 +49,10 @@ public final class PackedItems extends AbstractList<RespValue> implements Random
         this.values = count;
     }
 
+    static PackedItems of(List<RespValue> items) {
+        return new PackedItems(RespValue.array(items).toBytes(), 0);
+    }
+
     /** Returns an equal value, which is packed if it has many short items. */
     public static RespValue pack(RespValue value) {
         byte[] bytes = isWorthPacking(value.heapBytes(), () -> countValues(value))
@@ -79,6 +84,9 @@ public final class PackedItems extends AbstractList<RespValue> implements Random
 
     /** Like {@link List#copyOf}, which would unpack the items. */
     static List<RespValue> copyOf(List<RespValue> items) {
+        if (items instanceof PackingList list) {
+            return list.seal();
+        }
         return items instanceof PackedItems ? items : List.copyOf(items);
     }
 
@@ -97,9 +105,11 @@ public final class PackedItems extends AbstractList<RespValue> implements Random
     }
 
     private static long countValues(RespValue value) {
-        long count = 1;
-        for (RespValue item : itemsOf(value)) {
-            count += countValues(item);
+        List<RespValue> items = itemsOf(value);
+        int packed = PackingList.packedCount(items);
+        long count = 1L + packed;
+        for (int i = packed; i < items.size(); i++) {
+            count += countValues(items.get(i));
         }
         return count;
     }
@@ -110,6 +120,11 @@ public final class PackedItems extends AbstractList<RespValue> implements Random
 
     private RespValue toValue() {
         return ValueDecoder.aggregate((char) bytes[from], this);
+    }
+
+    /** Writes the items as they are encoded here, without the header. */
+    void writeItems(RespEncoder out) {
+        out.copy(Unpooled.wrappedBuffer(bytes, starts[0], starts[size()] - starts[0]));
     }
 
     long heapBytes() {

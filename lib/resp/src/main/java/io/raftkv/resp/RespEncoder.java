@@ -334,7 +334,10 @@ final class RespEncoder {
         }
         try {
             number(type, size);
-            for (int i = 0; i < items.size(); i++) {
+            if (items instanceof PackingList list) {
+                list.writePacked(this);
+            }
+            for (int i = PackingList.packedCount(items); i < items.size(); i++) {
                 value(items.get(i));
             }
         } finally {

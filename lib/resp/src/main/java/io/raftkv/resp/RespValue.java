@@ -366,9 +366,9 @@ public sealed interface RespValue {
         if (items instanceof PackedItems packed) {
             return packed.heapBytes();
         }
-        long sum = RespConstants.OBJECT_BYTES;
-        for (RespValue item : items) {
-            sum += item.heapBytes();
+        long sum = RespConstants.OBJECT_BYTES + PackingList.packedBytes(items, RespConstants.OBJECT_BYTES);
+        for (int i = PackingList.packedCount(items); i < items.size(); i++) {
+            sum += items.get(i).heapBytes();
         }
         return sum;
     }

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.apply;
 
+import io.raftkv.resp.PackingList;
 import io.raftkv.resp.RespValue;
 import java.util.List;
 
@@ -33,7 +34,8 @@ final class ReplySize {
             return sum + 2L * verbatim.text().length();
         }
         List<RespValue> items = itemsOf(reply);
-        for (int i = 0; i < items.size(); i++) {
+        sum += PackingList.packedBytes(items, isEncoded ? ENCODED_BYTES_PER_VALUE : BYTES_PER_VALUE);
+        for (int i = PackingList.packedCount(items); i < items.size(); i++) {
             sum += of(items.get(i), isEncoded);
         }
         return sum;

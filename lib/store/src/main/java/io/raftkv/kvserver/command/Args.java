@@ -3,8 +3,12 @@ package io.raftkv.kvserver.command;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.protocol.Feature;
+import io.raftkv.resp.PackingList;
+import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
@@ -111,6 +115,11 @@ public final class Args {
     /** Returns whether a script has called this command. */
     public boolean isInScript() {
         return isInScript;
+    }
+
+    /** Returns an empty list for the items of a reply that may be long. A script shares their arrays, and would not count a packed copy. */
+    public List<RespValue> newItems() {
+        return isInScript ? new ArrayList<>() : new PackingList();
     }
 
     public boolean hasCalls() {

@@ -139,7 +139,9 @@ public final class ListCommands {
         long first = args.integer(2);
         long last = args.integer(3);
         Rows list = list(view, args);
-        return list == null ? EMPTY_ARRAY : RespValue.array(elements(list, range(list, first, last), false));
+        return list == null
+                ? EMPTY_ARRAY
+                : RespValue.array(elements(list, range(list, first, last), false, args.newItems()));
     }
 
     private static long rangeBytes(View view, Args args) throws CommandException {
@@ -152,9 +154,8 @@ public final class ListCommands {
         return list.bytes(range.from(), range.to());
     }
 
-    /** Returns the elements of a range, in their order or in the reverse one. */
-    private static List<RespValue> elements(Rows list, Range range, boolean fromEnd) {
-        List<RespValue> elements = new ArrayList<>();
+    /** Adds the elements of a range to {@code elements}, in their order or in the reverse one. Returns that list. */
+    private static List<RespValue> elements(Rows list, Range range, boolean fromEnd, List<RespValue> elements) {
         Rows.Cursor at = list.at(fromEnd ? range.to() : range.from());
         for (long i = range.length(); i > 0; i--) {
             if (fromEnd) {
@@ -284,7 +285,8 @@ public final class ListCommands {
     private static List<RespValue> pop(Tx tx, Key key, Rows list, boolean left, long count) {
         long size = list.size();
         long most = Math.min(count, size);
-        List<RespValue> popped = elements(list, left ? new Range(0, most) : new Range(size - most, size), !left);
+        List<RespValue> popped =
+                elements(list, left ? new Range(0, most) : new Range(size - most, size), !left, new ArrayList<>());
         if (most == size) {
             tx.remove(key);
         } else if (most > 0) {

@@ -115,7 +115,7 @@ public final class SetCommands {
     }
 
     private static RespValue combine(View view, Args args, SetOperation operation) {
-        List<RespValue> members = collect(view, args, 1, operation, RespValue::bulk);
+        List<RespValue> members = collect(view, args, 1, operation, RespValue::bulk, args.newItems());
         return new RespValue.SetValue(args.has(Feature.REDIS_8) ? ReplyOrder.ofSet(members) : members);
     }
 
@@ -124,10 +124,9 @@ public final class SetCommands {
         return args.has(Feature.REDIS_8) ? ReplyOrder.ofSetPage(page) : page;
     }
 
-    /** Returns the result for the keys from the argument {@code first} on. */
+    /** Fills and returns {@code result}, for the keys from the argument {@code first} on. */
     private static <T> List<T> collect(
-            View view, Args args, int first, SetOperation operation, Function<byte[], T> item) {
-        List<T> result = new ArrayList<>();
+            View view, Args args, int first, SetOperation operation, Function<byte[], T> item, List<T> result) {
         view.keepNoRows();
         operation.run(sets(view, args, first, args.count()), member -> {
             view.allocate(member.length);
@@ -242,8 +241,8 @@ public final class SetCommands {
     }
 
     private static RespValue store(Tx tx, Args args, SetOperation operation) {
-        List<byte[]> members =
-                collect(tx, args, 2, operation, member -> member); // The destination may be one of the sets.
+        // The destination may be one of the sets.
+        List<byte[]> members = collect(tx, args, 2, operation, member -> member, new ArrayList<>());
         tx.step(members.size());
         Key destination = args.key(1);
         tx.remove(destination);

@@ -69,8 +69,8 @@ public final class SortedSetCommands {
     }
 
     /** Returns members with or without their scores. */
-    static RespValue reply(SortedSet.Cursor members, boolean withScores) {
-        List<RespValue> all = new ArrayList<>();
+    static RespValue reply(Args args, SortedSet.Cursor members, boolean withScores) {
+        List<RespValue> all = args.newItems();
         while (members.next()) {
             all.add(RespValue.bulk(members.member()));
             if (withScores) {

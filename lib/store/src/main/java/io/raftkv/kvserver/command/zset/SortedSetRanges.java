@@ -119,7 +119,8 @@ public final class SortedSetRanges {
         return Command.read(number, name, (view, args) -> {
                     Request request = Request.parse(args, 1, by, descends, false);
                     SortedSet set = SortedSet.of(view, args.key(1));
-                    return SortedSetCommands.reply(set.members(request.in(set), request.descends), request.withScores);
+                    return SortedSetCommands.reply(
+                            args, set.members(request.in(set), request.descends), request.withScores);
                 })
                 .replyBytes((view, args) -> {
                     long bytes = view.bytes(args.key(1));
