@@ -1,6 +1,5 @@
 package io.raftkv.resp;
 
-import io.netty.buffer.Unpooled;
 import java.util.AbstractList;
 import java.util.Arrays;
 import java.util.List;
@@ -47,10 +46,6 @@ public final class PackedItems extends AbstractList<RespValue> implements Random
         }
         starts[size()] = in.at;
         this.values = count;
-    }
-
-    static PackedItems of(List<RespValue> items) {
-        return new PackedItems(RespValue.array(items).toBytes(), 0);
     }
 
     /** Returns an equal value, which is packed if it has many short items. */
@@ -120,11 +115,6 @@ public final class PackedItems extends AbstractList<RespValue> implements Random
 
     private RespValue toValue() {
         return ValueDecoder.aggregate((char) bytes[from], this);
-    }
-
-    /** Writes the items as they are encoded here, without the header. */
-    void writeItems(RespEncoder out) {
-        out.copy(Unpooled.wrappedBuffer(bytes, starts[0], starts[size()] - starts[0]));
     }
 
     long heapBytes() {

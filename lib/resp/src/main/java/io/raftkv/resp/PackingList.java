@@ -19,7 +19,7 @@ public final class PackingList extends AbstractList<RespValue> implements Random
     private static final int BLOCK_ITEMS = 1 << 10;
     private static final int MOST_BLOCK_BYTES = 64 * BLOCK_ITEMS;
 
-    private final List<PackedItems> blocks = new ArrayList<>();
+    private final List<PackedStrings> blocks = new ArrayList<>();
     /** The items behind the blocks. */
     private final List<RespValue> loose = new ArrayList<>();
 
@@ -55,14 +55,16 @@ public final class PackingList extends AbstractList<RespValue> implements Random
     }
 
     private boolean pack(List<RespValue> block) {
+        List<byte[]> strings = new ArrayList<>(BLOCK_ITEMS);
         long bytes = 0;
         for (RespValue item : block) {
             if (!(item instanceof RespValue.Bulk bulk) || bytes + bulk.bytes().length > MOST_BLOCK_BYTES) {
                 return false;
             }
+            strings.add(bulk.bytes());
             bytes += bulk.bytes().length;
         }
-        blocks.add(PackedItems.of(block));
+        blocks.add(new PackedStrings(strings));
         packedBytes += bytes;
         return true;
     }
@@ -73,9 +75,9 @@ public final class PackingList extends AbstractList<RespValue> implements Random
         return blocks.isEmpty() ? List.copyOf(loose) : this;
     }
 
-    /** Writes the packed strings, whose bytes are the same in each protocol. */
+    /** Writes the packed strings. */
     void writePacked(RespEncoder out) {
-        blocks.forEach(block -> block.writeItems(out));
+        blocks.forEach(block -> block.writeTo(out));
     }
 
     @Override

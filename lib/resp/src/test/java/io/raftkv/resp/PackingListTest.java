@@ -65,7 +65,8 @@ class PackingListTest {
         Random random = new Random(count);
         List<RespValue> words = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            byte[] word = new byte[random.nextInt(20)];
+            byte[] word = new byte
+                    [i % 500 == 0 ? (int) Math.pow(10, random.nextInt(5)) - random.nextInt(2) : random.nextInt(20)];
             random.nextBytes(word);
             words.add(RespValue.bulk(word));
         }
