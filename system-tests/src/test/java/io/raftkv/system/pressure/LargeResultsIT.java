@@ -218,11 +218,9 @@ class LargeResultsIT {
 
     private void read(Place place, RespValue list, boolean isScript) throws IOException {
         try (Connection connection = place.connect()) {
-            if (!isScript) {
-                connection.require("MULTI");
-                connection.require("LRANGE", place.key(""), 0, -1);
-            }
-            RespValue reply = isScript ? connection.call("EVAL", SCRIPT, 1, place.key("")) : connection.call("EXEC");
+            RespValue reply = isScript
+                    ? connection.call("EVAL", SCRIPT, 1, place.key(""))
+                    : readInTransaction(connection, place.key(""));
             if (!reply.isError()) { // The connection accepts only refusals as errors.
                 assertThat(list.equals(isScript ? reply : reply.asList().get(0)))
                         .as("the list is whole")
@@ -230,6 +228,18 @@ class LargeResultsIT {
                 replies.incrementAndGet();
             }
         }
+    }
+
+    /** After an election, the cluster port redirects the command instead of queuing it. */
+    private static RespValue readInTransaction(Connection connection, String key) throws IOException {
+        connection.require("MULTI");
+        RespValue queued = connection.call("LRANGE", key, 0, -1);
+        RespValue reply = connection.call("EXEC");
+        if (queued.isError()) {
+            assertThat(queued.errorMessage()).matches("(MOVED|TRYAGAIN|CLUSTERDOWN) .*");
+            assertThat(reply.errorMessage()).startsWith("EXECABORT");
+        }
+        return reply;
     }
 
     private static long dataBytes(int server) throws IOException {
