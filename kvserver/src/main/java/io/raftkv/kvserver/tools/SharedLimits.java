@@ -28,8 +28,9 @@ import org.slf4j.LoggerFactory;
  * <p>Each change has a timestamp of a hybrid logical clock, and all servers keep the latest one. A server whose clock is behind learns that from
  * the replies, and sends its change once more with a later timestamp.
  *
- * <p>A server that does not reply may be cut off or paused, so it gets the change again until it replies. Only the wall clocks order what has
- * happened there meanwhile. A start counts as a change to the configured values.
+ * <p>A server that does not reply may be cut off or paused, so it gets the change again until it replies. Each server that takes a change
+ * passes it on in this way, since the first one may stop. Only the wall clocks order what has happened on both sides of a cut.
+ * A start counts as a change to the configured values.
  *
  * <p>Threads: any.
  */
@@ -99,10 +100,19 @@ final class SharedLimits {
             values.put(words.get(i), words.get(i + 1));
         }
         try {
-            reply.send(accept(new Stamp(Long.parseLong(words.get(1)), Long.parseLong(words.get(2))), values));
+            reply.send(acceptAndPassOn(new Stamp(Long.parseLong(words.get(1)), Long.parseLong(words.get(2))), values));
         } catch (NumberFormatException e) {
             reply.error(USAGE);
         }
+    }
+
+    private synchronized RespValue acceptAndPassOn(Stamp stamp, Map<String, String> values) {
+        boolean isKnown = stamps.containsValue(stamp);
+        RespValue result = accept(stamp, values);
+        if (!isKnown && stamps.containsValue(stamp)) {
+            callUntilReply(stamp, values);
+        }
+        return result;
     }
 
     private synchronized RespValue accept(Stamp stamp, Map<String, String> values) {
@@ -121,29 +131,37 @@ final class SharedLimits {
             return e.reply();
         }
         later.forEach(value -> stamps.put(value.getKey(), stamp));
-        return later.size() == values.size() ? RespValue.ok() : RespValue.integer(clock);
+        return values.keySet().stream().map(stamps::get).allMatch(stamp::equals)
+                ? RespValue.ok()
+                : RespValue.integer(clock);
     }
 
     /** Returns the replies of all servers, including this one. */
     private synchronized CompletableFuture<List<RespValue>> send(Map<String, String> values, long after) {
         Stamp stamp = new Stamp(Math.max(System.currentTimeMillis(), Math.max(clock, after) + 1), table.serverId());
-        boolean isOrdered = Feature.ORDERED_LIMITS.isIn(table.state().level());
-        List<String> words = new ArrayList<>(
-                isOrdered
-                        ? List.of("RKV.LIMITS", Long.toString(stamp.clock), Long.toString(stamp.server))
-                        : List.of("CONFIG", "SET"));
-        values.forEach((name, value) -> words.addAll(List.of(name, value)));
-        String[] command = words.toArray(String[]::new);
         List<CompletableFuture<RespValue>> replies = new ArrayList<>();
         replies.add(resultAt(table.self(), CompletableFuture.completedFuture(accept(stamp, values))));
-        peers.call(command).forEach((server, reply) -> {
-            replies.add(resultAt(server, reply));
-            if (isOrdered) {
-                repeatIfLost(reply, server, stamp, command);
-            }
-        });
+        Map<HostPort, CompletableFuture<RespValue>> calls =
+                Feature.ORDERED_LIMITS.isIn(table.state().level())
+                        ? callUntilReply(stamp, values)
+                        : peers.call(command(values, "CONFIG", "SET"));
+        calls.forEach((server, reply) -> replies.add(resultAt(server, reply)));
         return CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new))
                 .thenApply(done -> replies.stream().map(CompletableFuture::join).toList());
+    }
+
+    /** Returns the results of the first attempts. */
+    private Map<HostPort, CompletableFuture<RespValue>> callUntilReply(Stamp stamp, Map<String, String> values) {
+        String[] command = command(values, "RKV.LIMITS", Long.toString(stamp.clock), Long.toString(stamp.server));
+        Map<HostPort, CompletableFuture<RespValue>> calls = peers.call(command);
+        calls.forEach((server, reply) -> repeatIfLost(reply, server, stamp, command));
+        return calls;
+    }
+
+    private static String[] command(Map<String, String> values, String... first) {
+        List<String> words = new ArrayList<>(List.of(first));
+        values.forEach((name, value) -> words.addAll(List.of(name, value)));
+        return words.toArray(String[]::new);
     }
 
     private void repeatIfLost(CompletableFuture<RespValue> reply, HostPort server, Stamp stamp, String[] command) {

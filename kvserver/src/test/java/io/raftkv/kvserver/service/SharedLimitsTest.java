@@ -29,7 +29,7 @@ class SharedLimitsTest {
     private static final long AHEAD = 1L << 60;
 
     /** What the other server does with a request. */
-    private volatile Consumer<Reply> reaction;
+    private volatile Consumer<Reply> reaction = Reply::ok;
 
     /** The last word of each request to the other server. */
     private final List<String> received = new CopyOnWriteArrayList<>();
@@ -139,6 +139,27 @@ class SharedLimitsTest {
         reaction = DISCONNECT;
         assertThat(call("CONFIG SET maxmemory 9000000")).isEqualTo(RespValue.ok());
         await().until(() -> Collections.frequency(received, "9000000") > 2);
+    }
+
+    @Test
+    void aServerThatWasCutOffGetsTheLimitOfOneThatHasStopped() throws Exception {
+        reaction = DISCONNECT;
+        try (FakeServer sender = FakeServer.forwardingTo(server)) {
+            assertThat(Patience.get(sender.plainClient().send("CONFIG", "SET", "maxmemory", "9000000")))
+                    .isEqualTo(RespValue.ok());
+        }
+        received.clear();
+        await().until(() -> received.contains("9000000"));
+    }
+
+    @Test
+    void aChangeThatArrivesTwiceIsConfirmedTwiceAndPassedOnOnce() throws Exception {
+        for (int i = 0; i < 2; i++) {
+            assertThat(server.call("RKV.LIMITS", "" + AHEAD, "2", "maxmemory", "9000000"))
+                    .isEqualTo(RespValue.ok());
+        }
+        assertThat(call("CONFIG SET maxmemory 8000000")).isEqualTo(RespValue.ok());
+        assertThat(received).containsExactly("9000000", "8000000");
     }
 
     @Test
