@@ -99,7 +99,7 @@ abstract class LeaderCall extends RetriedCall {
     }
 
     private void send(ShardWork next) {
-        if (next instanceof ShardWork.Wait && hasGone(reply)) {
+        if (next instanceof ShardWork.Wait && reply.connection().hasClientLeft()) {
             // A further attempt could take a new element, which would then be lost.
             giveUp(new RaftException.OutcomeUnknown("the client has left while it waited"));
         } else {

@@ -80,6 +80,9 @@ public final class ClientState implements MeasuredClient {
     @Nullable
     public PlainClient plain;
 
+    /** Whether the client is another server, and has sent RKV.FORWARD. */
+    public boolean forwards;
+
     /** The commands that wait for their keys for the clients of another server, by their ids. */
     public final Map<Long, Waiter> waiting = new HashMap<>();
 

@@ -53,6 +53,7 @@ final class ForwardCommand implements CommandHandler {
 
     @Override
     public void command(RespConnection connection, byte[][] args, Reply reply) {
+        ClientState.of(connection).forwards = true;
         try {
             int shard = shardIn(args[1]);
             ShardWork work = AcrossWork.parse(args, limits);

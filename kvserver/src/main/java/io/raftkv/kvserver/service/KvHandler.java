@@ -24,8 +24,6 @@ import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.route.Port;
 import io.raftkv.kvserver.route.Transaction;
 import io.raftkv.kvserver.sentinel.Sentinel;
-import io.raftkv.kvserver.shard.delivery.PipelineOrder;
-import io.raftkv.kvserver.shard.request.BlockingCall;
 import io.raftkv.kvserver.tools.ClientPause;
 import io.raftkv.kvserver.tools.SettingChanges;
 import io.raftkv.kvserver.tools.Shutdown;
@@ -277,12 +275,21 @@ public final class KvHandler implements RespHandler {
      */
     @Override
     public void inputEnded(RespConnection connection) {
-        PipelineOrder order = ClientState.of(connection).order;
-        if (order.isBlocked() || pause.holds(connection)) {
+        if (waits(connection)) {
             connection.close();
         } else {
-            order.stopWaiting(BlockingCall.TIMED_OUT); // For the commands that have not begun yet.
+            ClientState.of(connection).order.inputEnded(connection);
         }
+    }
+
+    private boolean waits(RespConnection connection) {
+        return ClientState.of(connection).order.isBlocked() || pause.holds(connection);
+    }
+
+    /** Another server repeats its requests itself, and its blocked commands must end at once. */
+    @Override
+    public boolean finishesPipeline(RespConnection connection) {
+        return !ClientState.of(connection).forwards && !waits(connection);
     }
 
     @Override

@@ -205,10 +205,10 @@ final class ReplyMemory {
      * @param next the connection's next reply, or null
      */
     void resume(@Nullable PendingReply next) {
-        if (!channel.isWritable()) {
+        if (!isWritable()) {
             forReply.cancel(); // Other work must not give way to a client that does not read.
         }
-        if (parked.isEmpty() || next != null && next.isParked() && (!channel.isWritable() || !resume(next, true))) {
+        if (parked.isEmpty() || next != null && next.isParked() && (!isWritable() || !resume(next, true))) {
             return;
         }
         for (PendingReply reply = parked.peek(); reply != null; reply = parked.peek()) {
@@ -530,6 +530,11 @@ final class ReplyMemory {
         releaseInput(keptInputBytes);
         parked.clear();
         count(0);
+    }
+
+    /** Returns whether further output needs no progress of the client. A closed socket discards it, see {@link PipelineRest}. */
+    boolean isWritable() {
+        return channel.isWritable() || !channel.isOpen() && !ended;
     }
 
     /** Returns the bytes of output that the socket has not accepted yet. */

@@ -78,6 +78,28 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
+        Runnable afterRest = () -> {
+            try {
+                disconnect();
+            } finally {
+                onClosed.run();
+            }
+        };
+        if (wantsToFinish() && connection.rest().begin(undecodedBytes(), afterRest)) {
+            endInput();
+            connection.drained();
+        } else {
+            disconnect();
+        }
+    }
+
+    /** The first command that is due has begun, and needs no connection. */
+    private boolean wantsToFinish() {
+        boolean hasInput = paused && connection.takesCommands() && undecodedBytes() > 0;
+        return (hasInput || connection.pendingReplies() > 1) && handler.finishesPipeline(connection);
+    }
+
+    private void disconnect() {
         connection.ended();
         input.release();
         backlog.release();
@@ -88,29 +110,40 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
 
     @Override
     public void handlerRemoved(ChannelHandlerContext ctx) {
-        onClosed.run(); // Called here, because a channel that never became active does not become inactive either.
+        if (!connection.rest().hasBegun()) {
+            onClosed.run(); // Called here, because a channel that never became active does not become inactive either.
+        }
     }
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         if (SocketIo.isConnectionFailure(cause)) {
             ServerConnection.LOG.debug("{}: broken: {}", connection, cause.toString());
+            channel.close();
         } else {
-            ServerConnection.LOG.error("{}: closing after an internal error", connection, cause);
+            fail(cause);
         }
+    }
+
+    private void fail(Throwable cause) {
+        ServerConnection.LOG.error("{}: closing after an internal error", connection, cause);
         connection.close();
     }
 
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event instanceof ChannelInputShutdownEvent) {
-            if (paused && !connection.isClosing()) {
-                inputEnded = true; // The rest of the input must still be executed.
-                handler.inputEnded(connection);
-                endIfRequestIsCutOff();
-            } else {
-                connection.inputEnded();
-            }
+            endInput();
+        }
+    }
+
+    private void endInput() {
+        if (!paused || !connection.takesCommands()) {
+            connection.inputEnded();
+        } else if (!inputEnded) {
+            inputEnded = true; // The rest of the input must still be executed.
+            handler.inputEnded(connection);
+            endIfRequestIsCutOff();
         }
     }
 
@@ -122,13 +155,16 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         ByteBuf piece = (ByteBuf) message;
-        if (connection.isClosing()) {
+        if (!connection.takesCommands()) {
             piece.release();
             return;
         }
         if (paused) {
             keep(piece);
             return;
+        }
+        if (connection.pendingReplies() == 0) {
+            connection.rest().newPipeline();
         }
         connection.holdFlush();
         connection.memory().inputArrived(piece.readableBytes());
@@ -161,7 +197,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     private void process() {
         ByteBuf in = input.buffer();
         try {
-            while (in != null && !connection.isClosing()) {
+            while (in != null && connection.takesCommands()) {
                 if (connection.mustPause()) {
                     pause();
                     return;
@@ -189,7 +225,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
         } catch (ProtocolError e) {
             connection.refuse("ERR Protocol error: " + e.getMessage());
         }
-        if (connection.isClosing()) {
+        if (!connection.takesCommands()) {
             input.release();
         } else {
             input.trim(channel.alloc());
@@ -265,7 +301,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
 
     /** Replies were written, output was sent or read, or other connections have released memory. */
     private void progressed() {
-        if (!paused || connection.isClosing()) {
+        if (!paused || !connection.takesCommands()) {
             return;
         }
         readWhilePaused();
@@ -286,27 +322,27 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
         try {
             resume();
         } catch (RuntimeException | Error e) {
-            channel.pipeline().fireExceptionCaught(e);
+            fail(e);
         }
     }
 
     /** Executes the rest of the input, and one chunk of the backlog. */
     private void resume() {
         resumeScheduled = false;
-        if (connection.isClosing()) {
+        if (!connection.takesCommands()) {
             return;
         }
         paused = false;
         connection.inputArrived(0);
         connection.holdFlush();
         process();
-        ByteBuf chunk = paused || connection.isClosing() ? null : backlog.poll();
+        ByteBuf chunk = paused || !connection.takesCommands() ? null : backlog.poll();
         if (chunk != null) {
             connection.memory().releaseInput(chunk.readableBytes());
             input.add(chunk, channel.alloc());
             process();
         }
-        if (!paused && !backlog.isEmpty() && !connection.isClosing()) {
+        if (!paused && !backlog.isEmpty() && connection.takesCommands()) {
             pause();
             progressed();
         }
@@ -317,7 +353,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
         if (!inputEnded) {
             connection.memory().inputContinues();
             channel.config().setAutoRead(true);
-        } else if (!connection.isClosing()) {
+        } else if (connection.takesCommands()) {
             connection.inputEnded();
         }
     }

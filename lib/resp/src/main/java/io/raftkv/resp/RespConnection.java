@@ -108,8 +108,16 @@ public interface RespConnection {
     /** Executes no further commands, and closes the connection after all due replies are written. */
     void closeAfterReplies();
 
-    /** Returns whether no further commands are executed, mostly because the client has gone. Threads: any. */
+    /** Returns whether no further commands are received, mostly because the client has gone. Threads: any. */
     default boolean isClosing() {
+        return false;
+    }
+
+    /**
+     * Returns whether the socket is closed, or the client has closed its output and its pipeline has stalled. Then a reply would probably be lost.
+     * Threads: the connection's loop.
+     */
+    default boolean hasClientLeft() {
         return false;
     }
 

@@ -50,6 +50,14 @@ public interface RespHandler {
     default void inputEnded(RespConnection connection) {}
 
     /**
+     * Returns whether the rest of a short pipeline is executed although its socket has broken. Its replies are discarded, and {@link #disconnected}
+     * is called afterwards, or when the pipeline stalls.
+     */
+    default boolean finishesPipeline(RespConnection connection) {
+        return false;
+    }
+
+    /**
      * The server is closing. No further command of this connection is executed, and the due replies can still be sent for a short time. So a
      * command that waits for something should end now.
      */

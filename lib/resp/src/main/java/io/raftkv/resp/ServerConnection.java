@@ -63,6 +63,7 @@ final class ServerConnection implements RespConnection {
     private final ReplyQueue replies;
     private final FlushList flushes;
     private final PushLimit pushLimit;
+    private final PipelineRest rest;
     private Runnable onProgress = () -> {};
     private Runnable onStranger = () -> {};
 
@@ -108,6 +109,7 @@ final class ServerConnection implements RespConnection {
         this.isAtSecondPort = isAtSecondPort;
         this.isMember = ServerTls.isMember(channel);
         this.certificateUser = ServerTls.userOf(channel);
+        this.rest = new PipelineRest(channel.eventLoop());
         this.pushLimit = new PushLimit(backPressure.maxPushBytes());
         this.encoder = new RespEncoder(channel.alloc(), this::write);
         this.memory = new ReplyMemory(channel, backPressure, output);
@@ -145,6 +147,10 @@ final class ServerConnection implements RespConnection {
         return memory;
     }
 
+    PipelineRest rest() {
+        return rest;
+    }
+
     ByteBufAllocator allocator() {
         return channel.alloc();
     }
@@ -160,12 +166,22 @@ final class ServerConnection implements RespConnection {
 
     @Override
     public boolean isClosing() {
-        return closing;
+        return closing || rest.hasBegun();
+    }
+
+    @Override
+    public boolean hasClientLeft() {
+        return !channel.isOpen()
+                || channel instanceof DuplexChannel duplex && duplex.isInputShutdown() && rest.hasStalled();
+    }
+
+    boolean takesCommands() {
+        return !closing;
     }
 
     @Override
     public boolean hasRoomForReplies() {
-        return channel.isWritable() && !memory.budget().isFull();
+        return memory.isWritable() && !memory.budget().isFull();
     }
 
     /** Returns whether too many commands are unfinished, or too much output is unread. */
@@ -185,12 +201,12 @@ final class ServerConnection implements RespConnection {
 
     /** Unread output may grow with the input that waits. The replies to large writes need far less memory than the commands. */
     private boolean isOutputFull() {
-        return !channel.isWritable() && memory.unsent() >= memory.keptInput() / INPUT_PER_OUTPUT;
+        return !memory.isWritable() && memory.unsent() >= memory.keptInput() / INPUT_PER_OUTPUT;
     }
 
     /** Returns whether the client must read before the socket accepts all output. */
     boolean hasUnreadOutput() {
-        return memory.isDraining() || !channel.isWritable();
+        return memory.isDraining() || !memory.isWritable();
     }
 
     /** Notes the time of input, and counts its bytes. */
@@ -270,7 +286,7 @@ final class ServerConnection implements RespConnection {
 
     /** The client has closed its output. */
     void inputEnded() {
-        if (refused) {
+        if (refused && replies.count() == 0) {
             close();
         } else {
             closeAfterReplies();
@@ -316,6 +332,7 @@ final class ServerConnection implements RespConnection {
     }
 
     private void repliesWritten() {
+        rest.replied();
         memory.countDue(replies, false);
         flushSoon();
         drained();
@@ -325,6 +342,13 @@ final class ServerConnection implements RespConnection {
     }
 
     private void write(ByteBuf bytes) {
+        if (rest.hasBegun()) {
+            if (!rest.count(bytes.readableBytes())) {
+                close();
+            }
+            bytes.release();
+            return;
+        }
         unflushed = true;
         flushes.traffic().sent(bytes.readableBytes());
         // A void promise saves an object. Failures reach exceptionCaught.
@@ -378,6 +402,10 @@ final class ServerConnection implements RespConnection {
 
     /** Sends the last replies and closes the connection. */
     private void finish() {
+        if (rest.hasBegun()) {
+            close();
+            return;
+        }
         encoder.drain();
         unflushed = false;
         channel.writeAndFlush(channel.alloc().buffer(0)).addListener(sent -> {
@@ -482,8 +510,8 @@ final class ServerConnection implements RespConnection {
 
     /** Returns whether the connection is open. Closes it if the client does not read its messages. */
     private boolean mayReceive() {
-        if (closing || pushesResults) {
-            return !closing;
+        if (isClosing() || pushesResults) {
+            return !isClosing();
         }
         long unread = memory.unsent() + encoder.bufferedBytes() + replies.messageBytes();
         if (pushLimit.isExceeded(unread, System.nanoTime()) || memory.mustRelieve(unread)) {
@@ -600,7 +628,11 @@ final class ServerConnection implements RespConnection {
         if (eventLoop().inEventLoop()) {
             closing = true; // The rest of the input is not executed any more.
         }
-        channel.close();
+        rest.forbid();
+        if (channel.isOpen()) {
+            channel.close();
+        }
+        runOnLoop(rest::end); // Never within a command.
     }
 
     @Override
@@ -691,7 +723,7 @@ final class ServerConnection implements RespConnection {
 
     @Override
     public CompletableFuture<Void> sendRaw(byte[] bytes) {
-        if (closing) {
+        if (isClosing()) {
             return CompletableFuture.failedFuture(new ClosedChannelException());
         }
         CompletableFuture<Void> sent = new CompletableFuture<>();

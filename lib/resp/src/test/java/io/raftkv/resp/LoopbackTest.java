@@ -303,6 +303,23 @@ class LoopbackTest {
         }
     }
 
+    @Test
+    void aClientHasLeftIfItsInputEndsInAStall() throws Exception {
+        start(builder());
+        try (Socket socket = dial(server.port())) {
+            write(socket, "hold\r\n");
+            await().until(() -> held.size() == 1);
+            ServerConnection connection = (ServerConnection) held.get(0).connection();
+            var loop = connection.eventLoop();
+            await().until(() ->
+                    loop.submit(() -> connection.rest().hasStalled()).get());
+            assertThat(loop.submit(connection::hasClientLeft).get()).isFalse();
+            socket.shutdownOutput();
+            await().until(() -> loop.submit(connection::hasClientLeft).get());
+            held.get(0).ok();
+        }
+    }
+
     /** Native sockets report the end of the input although the server has paused the connection. */
     @Test
     void executesAllCommandsOfAClientThatHasClosedItsOutput() throws Exception {

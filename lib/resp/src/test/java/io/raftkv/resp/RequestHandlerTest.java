@@ -13,9 +13,11 @@ import io.netty.channel.socket.ChannelInputShutdownEvent;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A server's connection without a socket: order of replies, flushes, back-pressure, closing. */
@@ -26,6 +28,7 @@ class RequestHandlerTest {
     private final OutputBudget output = new OutputBudget(10_000_000);
     private ServerConnection connection;
     private int flushes;
+    private boolean finishesPipeline;
 
     private void start(RespHandler handler, BackPressure pressure) {
         channel.pipeline().addFirst(new ChannelOutboundHandlerAdapter() {
@@ -66,6 +69,11 @@ class RequestHandlerTest {
                             default -> replies.add(reply);
                         }
                         events.add(name);
+                    }
+
+                    @Override
+                    public boolean finishesPipeline(RespConnection c) {
+                        return finishesPipeline;
                     }
 
                     @Override
@@ -393,6 +401,83 @@ class RequestHandlerTest {
         replies.get(0).ok();
         assertThat(sent()).isEqualTo("+OK\r\n+OK\r\n+OK\r\n");
         assertThat(channel.isOpen()).isFalse();
+    }
+
+    @Test
+    void theEndOfWrongInputDropsNoEarlierCommand() {
+        start(BackPressure.DEFAULT);
+        channel.writeInbound(buffer("a\r\n*x\r\n"));
+        channel.pipeline().fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
+        replies.get(0).ok();
+        assertThat(sent()).startsWith("+OK\r\n-ERR Protocol error");
+        assertThat(channel.isOpen()).isFalse();
+    }
+
+    /** The command "a" is due, and the rest waits for it. */
+    private void pauseBefore(String rest) {
+        finishesPipeline = true;
+        start(new BackPressure(1, 1_000_000, 1_000_000));
+        channel.freezeTime();
+        channel.writeInbound(buffer("a\r\n"));
+        channel.writeInbound(buffer(rest));
+    }
+
+    /** {@link EmbeddedChannel#close} would cancel the timers. */
+    private void breakSocket() {
+        channel.pipeline().close();
+        channel.runPendingTasks();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"now now, now now", "quit now, quit", "kill now, kill", "now error now, now", "now *2 $3, now"})
+    void executesTheRestOfAPipelineWithoutItsSocket(String rest, String executed) {
+        pauseBefore(rest.replace(" ", "\r\n") + "\r\n");
+        breakSocket();
+        assertThat(connection.isClosing()).isTrue();
+        replies.get(0).ok();
+        channel.runPendingTasks(); // The end is a further task.
+        assertThat(sent()).isEmpty();
+        assertThat(String.join(" ", events)).isEqualTo("connected a " + executed + " disconnected closed");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"handler", "stall before", "input", "closed before", "closed later", "stall later", "output"})
+    void dropsTheRestOfAPipeline(String reason) {
+        pauseBefore("now\r\n");
+        switch (reason) {
+            case "handler" -> finishesPipeline = false;
+            case "stall before" -> {
+                channel.advanceTimeBy(PipelineRest.STALL_MS, TimeUnit.MILLISECONDS);
+                channel.writeInbound(buffer("quit\r\n"));
+            }
+            case "input" -> channel.writeInbound(buffer("x".repeat(PipelineRest.MAX_BYTES)));
+            case "closed before" -> connection.close();
+            default -> {}
+        }
+        breakSocket();
+        switch (reason) {
+            case "closed later" -> connection.close();
+            case "stall later" -> channel.advanceTimeBy(PipelineRest.STALL_MS, TimeUnit.MILLISECONDS);
+            case "output" -> replies.get(0).bulk(new byte[PipelineRest.MAX_BYTES]);
+            default -> {}
+        }
+        channel.runPendingTasks();
+        assertThat(events).containsExactly("connected", "a", "disconnected", "closed");
+    }
+
+    @Test
+    void aStallCountsUntilTheNextPipeline() {
+        pauseBefore("b\r\nc\r\n");
+        for (int i = 0; i < 3; i++) {
+            assertThat(connection.rest().hasStalled()).isFalse();
+            channel.advanceTimeBy(PipelineRest.STALL_MS - 2 + i, TimeUnit.MILLISECONDS);
+            replies.get(i).ok();
+            assertThat(sent()).isEqualTo("+OK\r\n");
+        }
+        assertThat(connection.rest().hasStalled()).isTrue();
+        channel.writeInbound(buffer("d\r\n"));
+        assertThat(connection.rest().hasStalled()).isFalse();
     }
 
     @Test

@@ -1,7 +1,9 @@
 package io.raftkv.kvserver.shard.delivery;
 
 import io.raftkv.kvserver.engine.Position;
+import io.raftkv.kvserver.shard.request.BlockingCall;
 import io.raftkv.protocol.SlotOwners;
+import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayDeque;
 import java.util.function.Consumer;
@@ -45,6 +47,8 @@ public final class PipelineOrder {
     private boolean draining;
     /** What commands get in place of waiting for their keys; null to let them wait. */
     private @Nullable RespValue endOfWaiting;
+    /** Null until the input of the connection has ended. */
+    private @Nullable RespConnection ending;
     /** The routes of the items that run, and of those that are submitted now. */
     private SlotOwners routes = SlotOwners.founding(1);
 
@@ -210,6 +214,12 @@ public final class PipelineOrder {
         endWaiting(end);
     }
 
+    /** From now on, a blocking command does not wait. If the client has left, it ends the pipeline and takes nothing. */
+    public void inputEnded(RespConnection connection) {
+        ending = connection;
+        stopWaiting(BlockingCall.TIMED_OUT);
+    }
+
     /** Abandons the waiting items, because the client has disconnected. */
     public void close() {
         endWaiting(RespValue.nil());
@@ -263,6 +273,11 @@ public final class PipelineOrder {
     }
 
     private void launch(Item item) {
+        if (ending != null && item.mayWait() && ending.hasClientLeft()) {
+            ending.closeAfterReplies();
+            item.abandon();
+            return;
+        }
         running++;
         markRunning(item, item.isWrite() ? KeyConflicts.WRITE : KeyConflicts.READ);
         barrier = item.isBarrier() ? item : barrier;
