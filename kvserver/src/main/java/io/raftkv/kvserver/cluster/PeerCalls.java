@@ -17,15 +17,15 @@ import java.util.concurrent.TimeUnit;
  * <p>Threads: any. The connections belong to one event loop.
  */
 public final class PeerCalls implements MoveGate.Peers {
-    /** Enough for a TLS handshake on a busy machine. */
-    private static final int PATIENCE_MS = 5_000;
+    /** Includes the time to connect. */
+    private static final int PATIENCE_MS = PeerConnector.PATIENT.connectTimeoutMs();
 
     private static final int PAUSE_MS = 500;
 
     private static final LinkPolicy POLICY = LinkPolicy.untilIdle(10_000);
 
     /** Each shard has at most one request for a server. */
-    private static final RespClient.Options OPTIONS = RespClient.Options.DEFAULT.withMaxInFlight(1 << 15);
+    private static final RespClient.Options OPTIONS = PeerConnector.PATIENT.withMaxInFlight(1 << 15);
 
     private final PeerConnector connector;
     private final EventLoop loop;

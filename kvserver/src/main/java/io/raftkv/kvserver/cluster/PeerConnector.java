@@ -20,6 +20,9 @@ public class PeerConnector {
     /** Connects without a peer key. */
     public static final PeerConnector PLAIN = new PeerConnector(null);
 
+    /** For requests that are not retried at another server. Leaves enough time for a TLS handshake on a busy machine. */
+    public static final RespClient.Options PATIENT = RespClient.Options.DEFAULT.withConnectTimeoutMs(5_000);
+
     /** The end of each message about a connection for which a server has no file. */
     public static final String TOO_FEW_FILES = "can open too few files; raise its limit (ulimit -n)";
 

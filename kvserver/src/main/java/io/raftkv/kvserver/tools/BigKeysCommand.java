@@ -3,6 +3,7 @@ package io.raftkv.kvserver.tools;
 import io.netty.channel.EventLoop;
 import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.apply.DataCommands;
+import io.raftkv.kvserver.cluster.PeerConnector;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
@@ -99,7 +100,7 @@ final class BigKeysCommand implements CommandHandler {
     /** The result may be an error reply, and never fails. */
     private CompletableFuture<RespValue> ask(HostPort leader, BigKeysRequest request, EventLoop loop) {
         return table.peers()
-                .connect(loop, leader, RespClient.Options.DEFAULT)
+                .connect(loop, leader, PeerConnector.PATIENT)
                 .thenCompose(server -> server.send(request.args())
                         .orTimeout(PATIENCE_MINUTES, TimeUnit.MINUTES)
                         .whenComplete((rows, failure) -> server.close()))

@@ -96,7 +96,7 @@ final class RdbDownload {
         }
         // Each shard has all functions, and Redis refuses a file that has one twice.
         Source source = file == null ? sources.next().with("SCRIPTS") : sources.next();
-        peers.connect(connection.eventLoop(), source.server(), RespClient.Options.DEFAULT.withProtocol(3))
+        peers.connect(connection.eventLoop(), source.server(), PeerConnector.PATIENT.withProtocol(3))
                 .thenCompose(server -> copy(server, source).whenComplete((copied, failure) -> server.close()))
                 .whenCompleteAsync(
                         (copied, failure) -> {
