@@ -100,7 +100,7 @@ final class ClosedReplica {
             return Action.OPEN;
         }
         LeaderCopy copy = leader.get();
-        long other = copy == null ? Long.MAX_VALUE : withMargin(copy.heapBytes());
+        long other = copy == null ? own : withMargin(copy.heapBytes());
         if (copy != null && other <= room.freeBytes()) {
             wantedBytes = other;
             smallSince = smallSince < 0 ? copy.applied() : smallSince;

@@ -6,6 +6,7 @@ import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.apply.AnswerCodec;
 import io.raftkv.kvserver.cluster.ClusterFiles;
 import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.kvserver.resources.ReplicaRoom;
 import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.shard.FakeGroup;
 import io.raftkv.kvserver.shard.ShardGroup;
@@ -35,6 +36,21 @@ class ClosedReplicasTest {
     void noWriteOfAnotherShardGetsTheRoomOfAReplicaThatReturns() throws Exception {
         ShardGroup closed = addClosedReplica();
         long before = allowedBytes();
+
+        assertThat(allowedBytesWhileOpening()).isLessThan(before - closed.neededBytes());
+    }
+
+    @Test
+    void theSameHoldsForAReplicaThatOpensWithoutAMarginBesideAnAbsentOne() throws Exception {
+        ShardGroup closed = addClosedReplica();
+        new ReplicaRoom(memory, () -> false).count(memory.bytesUntilExhausted() - closed.neededBytes(), 0, 0);
+        memory.countAbsent(() -> 40 << 20, true);
+        long before = allowedBytes();
+
+        assertThat(allowedBytesWhileOpening()).isLessThanOrEqualTo(before);
+    }
+
+    private long allowedBytesWhileOpening() throws Exception {
         CompletableFuture<Long> whileOpening = new CompletableFuture<>();
         ClosedReplicas replicas = new ClosedReplicas(
                 table,
@@ -44,8 +60,7 @@ class ClosedReplicasTest {
                 whileOpening::completeExceptionally);
         try {
             replicas.closed();
-
-            assertThat(Patience.get(whileOpening)).isLessThan(before - closed.neededBytes());
+            return Patience.get(whileOpening);
         } finally {
             replicas.close();
         }

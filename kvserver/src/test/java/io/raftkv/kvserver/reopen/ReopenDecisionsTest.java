@@ -34,6 +34,9 @@ class ReopenDecisionsTest {
         assertThat(replica.next(new Room(0, 0, 800), () -> served, 5 * SECOND)).isEqualTo(Action.WAIT);
         assertThat(replica.next(new Room(0, 850, 800), () -> null, 5 * SECOND)).isEqualTo(Action.EVICT);
         assertThat(replica.next(new Room(0, 0, 800), () -> null, 5 * SECOND)).isEqualTo(Action.OPEN);
+
+        replica.opened(5 * SECOND);
+        assertThat(replica.expectedBytes(300, 6 * SECOND)).isEqualTo(550);
     }
 
     @Test
