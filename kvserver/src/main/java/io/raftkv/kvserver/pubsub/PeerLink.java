@@ -77,7 +77,7 @@ final class PeerLink {
     CompletableFuture<Boolean> reconnect() {
         return CompletableFuture.supplyAsync(link::connection, loop)
                 .thenCompose(connecting -> connecting)
-                .thenCompose(open -> open.send("RKV.PUBSUB", "NUMPAT")) // After PING, it would count as a client.
+                .thenCompose(open -> open.send("RKV.PUBSUB", "NUMSUB")) // After PING, it would count as a client.
                 .handle((reply, failure) -> failure == null);
     }
 
