@@ -2,6 +2,7 @@ package io.raftkv.kvserver.tools;
 
 import io.netty.channel.EventLoop;
 import io.raftkv.config.HostPort;
+import io.raftkv.kvserver.cluster.PeerConnector;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.protocol.SlotSets;
@@ -104,8 +105,8 @@ final class Cut implements AutoCloseable {
     private Server connect(HostPort address) throws IOException, InterruptedException {
         Server server = servers.get(address);
         if (server == null) {
-            server = new Server(await(
-                    table.peers().connect(loop, address, RespClient.Options.DEFAULT.withProtocol(3)), STEP_SECONDS));
+            server = new Server(
+                    await(table.peers().connect(loop, address, PeerConnector.PATIENT.withProtocol(3)), STEP_SECONDS));
             servers.put(address, server);
         }
         return server;
