@@ -101,8 +101,11 @@ class DamagedCopiesTest {
 
             Processes.patiently()
                     .until(() -> bookmarks(0).contains(alert) && bookmarks(1).contains(alert));
+            Processes.patiently().until(() -> files("set-").size() == 2);
+            // New snapshots may cover no time until a further round.
             Processes.patiently()
-                    .until(() -> files("set-").size() == 2 && !verify().out().contains("cannot be restored"));
+                    .untilAsserted(() ->
+                            assertThat(verify().out()).contains("restorable: ").doesNotContain("cannot be restored"));
         } finally {
             thread.interrupt();
         }
