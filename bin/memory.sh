@@ -18,7 +18,7 @@ g1="-XX:+UseG1GC -XX:+UnlockExperimentalVMOptions -XX:G1NewSizePercent=1"
 # The class HeapSteering sizes the heap by the ledger (docs/adr/0051). G1 itself grows it only as far as it must, marks only when garbage has taken
 # the free room, and leaves little garbage behind. The two ratios hold until the server has opened its shards.
 elastic="-Draftkv.heap.elastic=true -XX:MaxNewSize=200m -XX:MinHeapFreeRatio=30 -XX:MaxHeapFreeRatio=40
-    -XX:GCTimeRatio=3 -XX:G1ExpandByPercentOfAvailable=0 -XX:G1ReservePercent=5 -XX:-G1UseAdaptiveIHOP -XX:InitiatingHeapOccupancyPercent=88
+    -XX:GCTimeRatio=3 -XX:G1ExpandByPercentOfAvailable=0 -XX:-G1UseAdaptiveIHOP -XX:InitiatingHeapOccupancyPercent=88
     -XX:G1MixedGCLiveThresholdPercent=95 -XX:G1HeapWastePercent=1 -XX:G1MixedGCCountTarget=4"
 
 # For a node in a small container. The optimizing compiler alone can take 60 MiB, and code that runs only during the start 5 MiB. At their own
@@ -47,6 +47,10 @@ note_options() { # the text of variables or of a file
     done
 }
 note_options "${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${RAFTKV_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}"
+
+# The ledger leaves a tenth of the heap to the collector. G1 would keep all of that in reserve, so a full server would have hardly any young
+# generation, and would collect all the time. With less than 5 %, evacuations fail.
+$has_tuning || g1="$g1 -XX:G1ReservePercent=5"
 
 # Prints two sizes in MiB: the memory of the container or else the machine, and the heap with which the user wants to start.
 memory_sizes() {

@@ -65,6 +65,16 @@ class LauncherHeapIT {
     }
 
     @ParameterizedTest
+    @CsvSource({"-XX:MaxRAM=2g, 5", "-Xmx1g, 5", "-XX:G1ReservePercent=20, 20"})
+    void theReserveOfTheCollectorLeavesRoomForNewObjects(String options, int percent) throws Exception {
+        assertThat(flags("JAVA_TOOL_OPTIONS", options, "server").lines())
+                .filteredOn(line -> line.contains("-XX:MaxHeapSize="))
+                .singleElement()
+                .asString()
+                .contains("-XX:G1ReservePercent=" + percent + " ");
+    }
+
+    @ParameterizedTest
     @CsvSource(textBlock = """
             JAVA_TOOL_OPTIONS, -XX:+UseSerialGC,                     node,   Serial
             JDK_JAVA_OPTIONS,  @options,                             server, Parallel
