@@ -164,11 +164,15 @@ public final class ShardGroup {
     }
 
     private void checkRestart() {
+        LongWriteThread longWrites = state.longWrites();
+        if (longWrites != null) {
+            restartPeak.wrote(longWrites.takePeakBytes());
+        }
         if (state.isLoading()) {
             restartPeak.clear();
-        } else if (!state.isOnDisk()) {
-            restartPeak.check(
-                    engine().heapBytes() - engine().oldBytes(), group.loop().nowNanos());
+        } else {
+            long bytes = state.isOnDisk() ? 0 : engine().heapBytes() - engine().oldBytes();
+            restartPeak.check(bytes, group.loop().nowNanos());
         }
     }
 

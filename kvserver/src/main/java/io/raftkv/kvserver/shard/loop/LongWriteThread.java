@@ -32,9 +32,6 @@ public final class LongWriteThread implements LongWork {
     /** A snapshot writes so many bytes in the time of a step. */
     private static final int BYTES_PER_STEP = 32;
 
-    /** A restart must not repeat a write that needs more memory. Other shards may have filled the heap by then. */
-    private static final long REPEATABLE_BYTES = Runtime.getRuntime().maxMemory() / 10;
-
     /** A result itself, and its copy on the way into a page. */
     private static final int COPIES_ON_DISK = 2;
 
@@ -57,6 +54,9 @@ public final class LongWriteThread implements LongWork {
     private long batchResultBytes;
 
     private long stepsSinceSnapshot;
+    /** See {@link #takePeakBytes}. */
+    private long mostBytes;
+
     private OptionalLong endedNanos = OptionalLong.empty();
     private volatile @Nullable Running running;
 
@@ -74,7 +74,7 @@ public final class LongWriteThread implements LongWork {
         this.countSessions = countSessions;
     }
 
-    /** Sets what happens when a restart should not repeat the long writes, because of their time or their memory. */
+    /** Sets what happens when a restart should not repeat the long writes, because of their time. */
     public void onMuchWork(Runnable snapshot) {
         takeSnapshot = snapshot;
     }
@@ -132,12 +132,20 @@ public final class LongWriteThread implements LongWork {
         running = null;
         endedNanos = OptionalLong.of(loop.nowNanos());
         stepsSinceSnapshot += steps;
+        mostBytes = Math.max(mostBytes, peakBytes);
         Engine inHeap = engine.get();
         long dataBytes = inHeap == null ? 0 : inHeap.bytes(); // On disk, a snapshot is only a checkpoint.
-        if (peakBytes > REPEATABLE_BYTES || stepsSinceSnapshot > STEPS_PER_SNAPSHOT + dataBytes / BYTES_PER_STEP) {
+        if (stepsSinceSnapshot > STEPS_PER_SNAPSHOT + dataBytes / BYTES_PER_STEP) {
             stepsSinceSnapshot = 0;
             loop.execute(takeSnapshot);
         }
+    }
+
+    /** Returns the most memory that a long write has had since the last call. */
+    public long takePeakBytes() {
+        long bytes = mostBytes;
+        mostBytes = 0;
+        return bytes;
     }
 
     /** Returns the result of a command in the form that may outlive its long write; null if the command has none. */

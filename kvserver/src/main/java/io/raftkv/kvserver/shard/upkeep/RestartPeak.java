@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps a restart within the heap. A shard in memory repeats its log then, and so passes its largest size since its last snapshot. After
  * deletions or a split, other shards may have taken that room. So a shard that has shrunk takes a snapshot before they do.
+ * The same holds for the memory of a long write, also in a shard on disk.
  *
  * <p>Threads: the loop of the shard.
  */
@@ -18,6 +19,10 @@ public final class RestartPeak {
     private static final int SHARD_PART = 8;
 
     private static final int HEAP_PART = 256;
+    /** Even a full server has this part of its heap for a write. */
+    private static final int SMALL_WRITE_PART = 32;
+    /** A snapshot follows a write above this part even in an empty server. */
+    private static final int LARGE_WRITE_PART = 10;
     /** The pause after a snapshot has failed. */
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -27,6 +32,10 @@ public final class RestartPeak {
     private long peakBytes;
     /** The largest size before that request, until the snapshot is durable. */
     private long earlierPeakBytes;
+    /** The most memory of a write since that request. */
+    private long writeBytes;
+    /** The same before the request, until the snapshot is durable. */
+    private long earlierWriteBytes;
 
     private long countedBytes;
     private boolean isTaking;
@@ -38,22 +47,36 @@ public final class RestartPeak {
         this.takeSnapshot = takeSnapshot;
     }
 
+    /** Notes the most memory that a write has had, also if it was undone. */
+    public void wrote(long bytes) {
+        writeBytes = Math.max(writeBytes, bytes);
+    }
+
     /** Notes the heap that the data have now. Must also be called while only other shards change. */
     public void check(long bytes, long nowNanos) {
         peakBytes = Math.max(peakBytes, bytes);
         long shrunk = Math.max(peakBytes, earlierPeakBytes) - bytes;
         long ofServer = count(shrunk);
         takingNanos = isTaking ? nowNanos : takingNanos;
-        boolean waits = isTaking || earlierPeakBytes > 0 && nowNanos - takingNanos < PAUSE_NANOS;
+        boolean waits = isTaking || earlierPeakBytes + earlierWriteBytes > 0 && nowNanos - takingNanos < PAUSE_NANOS;
         // The other half of the room is for the writes during the snapshot.
-        if (!waits
-                && shrunk > Math.max(bytes / SHARD_PART, memory.heapBytes() / HEAP_PART)
-                && ofServer > (memory.dataLimit() - memory.dataBytes()) / 2) {
+        boolean hasShrunk = shrunk > Math.max(bytes / SHARD_PART, memory.heapBytes() / HEAP_PART)
+                && ofServer > (memory.dataLimit() - memory.dataBytes()) / 2;
+        long write = Math.max(writeBytes, earlierWriteBytes);
+        if (!waits && (hasShrunk || !isRepeatable(write))) {
+            earlierWriteBytes = write;
+            writeBytes = 0;
             earlierPeakBytes = bytes + shrunk;
             peakBytes = bytes;
             takingNanos = nowNanos;
             request();
         }
+    }
+
+    private boolean isRepeatable(long bytes) {
+        long room =
+                Math.min(memory.heapBytes() / LARGE_WRITE_PART, memory.ledger().lastingFreeBytes() / 2);
+        return bytes <= Math.max(memory.heapBytes() / SMALL_WRITE_PART, room);
     }
 
     private void request() {
@@ -63,6 +86,7 @@ public final class RestartPeak {
             public void succeeded(@Nullable Object index) {
                 isTaking = false;
                 earlierPeakBytes = 0;
+                earlierWriteBytes = 0;
             }
 
             /** The group reports the cause, and a later check tries again. */
@@ -83,6 +107,8 @@ public final class RestartPeak {
     public void clear() {
         peakBytes = 0;
         earlierPeakBytes = 0;
+        writeBytes = 0;
+        earlierWriteBytes = 0;
         count(0);
     }
 }

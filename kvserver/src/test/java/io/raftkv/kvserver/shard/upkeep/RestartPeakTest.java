@@ -45,6 +45,35 @@ class RestartPeakTest {
     }
 
     @Test
+    void aLongWriteLeavesTheLogBeforeAnotherShardTakesItsRoom() {
+        first.peak.wrote(90 << 20);
+        first.has(0);
+        assertThat(first.snapshots).isEmpty();
+
+        second.has(750);
+        first.has(0, 0);
+        first.snapshots.get(0).succeeded(1L);
+        second.has(870);
+        first.peak.wrote(30 << 20);
+        first.has(0);
+
+        assertThat(first.snapshots).hasSize(1);
+    }
+
+    @Test
+    void aVeryLargeWriteLeavesTheLogAlsoAfterAFailedSnapshot() {
+        first.peak.wrote(101 << 20);
+        first.has(0);
+        first.snapshots.get(0).failed(new RaftException.Busy("the disk is full", 0));
+        first.has(0);
+        assertThat(first.snapshots).hasSize(1);
+
+        seconds = 10;
+        first.has(0);
+        assertThat(first.snapshots).hasSize(2);
+    }
+
+    @Test
     void thePeaksOfAllShardsCountTogether() {
         first.has(200, 0);
         second.has(200, 0);
