@@ -44,6 +44,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
 
     private long feedBytes;
     private volatile List<LuaScript> sharedCode = List.of();
+    private CommitRoom.Need commits = CommitRoom.Need.NONE;
 
     private int readers;
     private boolean isReferenced;
@@ -100,6 +101,13 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
     public synchronized void countRest(long bytes, long frozenBytes) {
         oldRest.set(isClosed ? 0 : frozenBytes);
         rest.set(isClosed ? 0 : bytes);
+    }
+
+    /** States what the commits of the locked transactions will need, see {@link CommitRoom}. */
+    public synchronized void countCommits(long growthBytes, long peakBytes) {
+        CommitRoom.Need next = isClosed ? CommitRoom.Need.NONE : new CommitRoom.Need(growthBytes, peakBytes);
+        memory.commits.replace(commits, next);
+        commits = next;
     }
 
     /** States the code that other replicas may have too. Cheap if nothing has changed. */
@@ -246,6 +254,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
         dropEngine();
         base.set(0);
         countRest(0, 0);
+        countCommits(0, 0);
         countShared(List.of());
         longWrite.set(0);
         command.set(0);

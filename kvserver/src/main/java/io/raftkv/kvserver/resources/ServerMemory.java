@@ -63,6 +63,7 @@ public final class ServerMemory {
     final Account data;
 
     final SharedScripts sharedScripts;
+    final CommitRoom commits = new CommitRoom();
     /** The part of {@link #longWrites} that compilers of scripts have. */
     final AtomicLong compilingBytes = new AtomicLong();
 
@@ -238,17 +239,18 @@ public final class ServerMemory {
 
     /** Returns by how much lasting memory can grow, whatever {@code maxmemory} is. May be negative. */
     private long roomBytes() {
-        return ledger.lastingFreeBytes() - keptFreeBytes();
+        return ledger.lastingFreeBytes() - commits.growthBytes() - keptFreeBytes();
     }
 
     /** A restart compiles the stored scripts again, perhaps after all other shards have loaded their data. */
     private long keptFreeBytes() {
-        return Math.max(workBytes, sharedScripts.compilerBytes());
+        return Math.max(workBytes, Math.max(sharedScripts.compilerBytes(), commits.peakBytes()));
     }
 
     /** Like {@link #roomBytes}, beside the requests that have reserved more than the room for work. */
     private long unreservedBytes() {
         return ledger.lastingFreeBytes()
+                - commits.growthBytes()
                 - Math.max(keptFreeBytes(), ledger.borrowedBytes(Kind.RESERVED) - workBytes / 2);
     }
 
@@ -395,7 +397,7 @@ public final class ServerMemory {
      */
     public Allowance allowance(MemoryState state, long addedBytes, long reservedBytes) {
         // A little is always allowed, so that a write can free memory.
-        long free = ledger.freeBytes() + reservedBytes;
+        long free = ledger.freeBytes() + reservedBytes - commits.growthBytes() - commits.peakBytes();
         for (LongSupplier replica : absent) {
             free -= replica.getAsLong();
         }

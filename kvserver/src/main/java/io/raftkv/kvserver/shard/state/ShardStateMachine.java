@@ -283,6 +283,7 @@ public final class ShardStateMachine implements BoundedResults {
                 return OldWrite.apply(command, engine);
             }
             RespValue result = log.applyWithin(entry, command, maxBytes, engine);
+            memory.countCommits(log);
             RespValue kept = longWrites == null ? result : longWrites.keep(result);
             return kept == null ? DECLINED : kept;
         } catch (NoRoomException e) {

@@ -38,6 +38,8 @@ final class StateMemory {
     private long checkedRest;
 
     private long countedFeed;
+    private long countedGrowth;
+    private long countedPeak;
 
     StateMemory(ServerMemory memory, @Nullable ShardLoop loop, boolean isOnDisk) {
         this.memory = memory;
@@ -58,6 +60,7 @@ final class StateMemory {
 
     /** Counts the bytes outside the engine, and returns them. */
     long countRest(CommandLog log) {
+        countCommits(log);
         return countRest(log, 0);
     }
 
@@ -91,6 +94,17 @@ final class StateMemory {
         return bytes;
     }
 
+    /** Keeps room for the commits of the locked transactions. Cheap if little has changed. */
+    void countCommits(CommandLog log) {
+        long growth = log.transactions().growthBytes() / REST_GRAIN_BYTES * REST_GRAIN_BYTES;
+        long peak = log.transactions().peakBytes();
+        if (growth != countedGrowth || peak != countedPeak) {
+            countedGrowth = growth;
+            countedPeak = peak;
+            room.countCommits(growth, peak);
+        }
+    }
+
     /** Moves the records of the feed from the account of the data to their own. */
     void countFeed(CommandLog log) {
         long bytes = isOnDisk ? 0 : log.feed().bytes();
@@ -118,6 +132,8 @@ final class StateMemory {
         countedRest = 0;
         countedFrozen = 0;
         countedFeed = 0;
+        countedGrowth = 0;
+        countedPeak = 0;
         setAbsent(0);
         if (isReleased) {
             release();

@@ -6,6 +6,7 @@ import io.raftkv.kvserver.apply.TransactionPart.Terms;
 import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.Tx;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.SlotRange;
 import io.raftkv.protocol.WrongShard;
 import io.raftkv.raft.EntryInfo;
@@ -72,7 +73,9 @@ final class AcrossSteps {
         } else if (isHome) {
             open.commit(terms, entry.clusterTimeMs());
         } else {
-            open.lock(execution.lock(footprint));
+            long peakBefore = open.peakBytes();
+            open.lock(execution.lock(footprint, Feature.COMMIT_PEAKS.isIn(level)));
+            log.grew(open.peakBytes() - peakBefore); // For the writes that have their allowances already.
         }
         return result;
     }

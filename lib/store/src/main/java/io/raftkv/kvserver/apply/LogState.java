@@ -14,7 +14,7 @@ import java.io.InputStream;
  * only when it is in use.
  *
  * <pre>
- * checksum | [i32 -6 | stops] | [i32 -5 | readers | feed | [i32 -7 | history]] | [i32 -4 | sharing | transactions] | [i32 -3 | ownership] | [i32 -2 | i64 micros | i64 added] | scripts
+ * checksum | [i32 -6 | stops] | [i32 -5 | readers | feed | [i32 -7 | history]] | [i32 -4 or -8 | sharing | transactions] | [i32 -3 | ownership] | [i32 -2 | i64 micros | i64 added] | scripts
  * </pre>
  *
  * <p>The scripts begin with their number, which is not negative.
@@ -37,6 +37,7 @@ record LogState(
     private static final int WITH_READERS = -5;
     private static final int WITH_STOPS = -6;
     private static final int WITH_HISTORY = -7;
+    private static final int WITH_PEAKS = -8;
 
     /** Returns the state of a shard with an empty log. */
     static LogState empty(Ownership first, ScriptCompiler compiler) {
@@ -57,7 +58,9 @@ record LogState(
     CommandLog.State freeze() {
         ReplicaChecksum sum = checksum.copy();
         Scripts.Output stored = scripts.freeze();
-        OpenTransactions.Output open = transactions.isEmpty() && sharing.database() == 0 ? null : transactions.freeze();
+        boolean hasPeaks = transactions.peakBytes() > 0;
+        OpenTransactions.Output open =
+                transactions.isEmpty() && sharing.database() == 0 ? null : transactions.freeze(hasPeaks);
         return target -> {
             DataOutputStream out = new DataOutputStream(target);
             sum.writeTo(out);
@@ -75,7 +78,7 @@ record LogState(
                 records.history().writeTo(out);
             }
             if (open != null) {
-                out.writeInt(WITH_TRANSACTIONS);
+                out.writeInt(hasPeaks ? WITH_PEAKS : WITH_TRANSACTIONS);
                 out.writeByte(sharing.database());
                 out.writeByte(sharing.phase().ordinal());
                 out.writeLong(sharing.run());
@@ -118,9 +121,9 @@ record LogState(
         }
         Sharing shared = Sharing.NONE;
         OpenTransactions open = new OpenTransactions();
-        if (part == WITH_TRANSACTIONS) {
+        if (part == WITH_TRANSACTIONS || part == WITH_PEAKS) {
             shared = new Sharing(in.readByte(), Sharing.Phase.values()[in.readByte()], in.readLong());
-            open = OpenTransactions.read(in);
+            open = OpenTransactions.read(in, part == WITH_PEAKS);
             part = in.readInt();
         }
         Ownership slots = first;

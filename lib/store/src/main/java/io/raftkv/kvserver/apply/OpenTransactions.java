@@ -3,6 +3,7 @@ package io.raftkv.kvserver.apply;
 import io.raftkv.kvserver.apply.TransactionPart.Terms;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.Queued;
+import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.kvserver.engine.Key;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -24,20 +25,37 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OpenTransactions {
     private static final int RECORD_BYTES = 256;
+    private static final int EFFECT_BYTES = 64;
 
     /**
      * A write of a trial.
      *
      * @param place see {@link CommandLog#place}
      */
-    record Effect(int place, boolean isInScript, Queued call) {}
+    record Effect(int place, boolean isInScript, Queued call) {
+        long heapBytes() {
+            return EFFECT_BYTES + RequestSize.of(call.args()).heapBytes();
+        }
+    }
+
+    /**
+     * The memory of a lock.
+     *
+     * @param effectBytes what its effects have now
+     * @param growthBytes what they will add to the data
+     * @param peakBytes what the commit needs beyond both while it runs; 0 if any write may take so much
+     */
+    record Size(long effectBytes, long growthBytes, long peakBytes) {
+        long lastingBytes() {
+            return effectBytes + growthBytes;
+        }
+    }
 
     /**
      * @param index of the entry with the trial
      * @param timeMs the cluster time of that entry
-     * @param bytes the memory of the effects, and what they will add to the data
      */
-    record Lock(Terms terms, long index, long timeMs, Footprint footprint, List<Effect> effects, long bytes) {}
+    record Lock(Terms terms, long index, long timeMs, Footprint footprint, List<Effect> effects, Size size) {}
 
     private record Commit(Terms terms, long timeMs) {}
 
@@ -72,6 +90,8 @@ public final class OpenTransactions {
     private final Footprints locked = new Footprints();
     private int lockedKeys;
     private long heapBytes;
+    private long growthBytes;
+    private long peakBytes;
     private volatile Counts counts = Counts.NONE;
 
     /** Returns what is locked. Callers must not change it. */
@@ -86,6 +106,16 @@ public final class OpenTransactions {
 
     public long heapBytes() {
         return heapBytes;
+    }
+
+    /** Returns what the commits of all locks will add to the data. */
+    public long growthBytes() {
+        return growthBytes;
+    }
+
+    /** Returns the most that one of these commits needs beyond that, while it runs. */
+    public long peakBytes() {
+        return peakBytes;
     }
 
     public void listen(Listener next) {
@@ -144,7 +174,14 @@ public final class OpenTransactions {
     private void count(Lock lock, int sign) {
         lockedKeys +=
                 sign * (lock.footprint.keys().size() + lock.footprint.slots().cardinality());
-        changed(sign * (RECORD_BYTES + lock.bytes + lock.footprint.heapBytes()));
+        growthBytes += sign * lock.size.growthBytes;
+        if (lock.size.peakBytes > 0) {
+            peakBytes = locks.values().stream()
+                    .mapToLong(each -> each.size.peakBytes)
+                    .max()
+                    .orElse(0);
+        }
+        changed(sign * (RECORD_BYTES + lock.size.effectBytes + lock.footprint.heapBytes()));
     }
 
     void commit(Terms terms, long timeMs) {
@@ -169,13 +206,13 @@ public final class OpenTransactions {
     }
 
     /** Returns the present state, in the form of docs/internals/format.md. */
-    Output freeze() {
+    Output freeze(boolean withPeaks) {
         List<Lock> frozenLocks = List.copyOf(locks.values());
         List<Commit> frozenCommits = List.copyOf(commits.values());
         return out -> {
             out.writeInt(frozenLocks.size());
             for (Lock lock : frozenLocks) {
-                write(out, lock);
+                write(out, lock, withPeaks);
             }
             out.writeInt(frozenCommits.size());
             for (Commit commit : frozenCommits) {
@@ -185,11 +222,14 @@ public final class OpenTransactions {
         };
     }
 
-    private static void write(DataOutputStream out, Lock lock) throws IOException {
+    private static void write(DataOutputStream out, Lock lock, boolean withPeak) throws IOException {
         write(out, lock.terms.toBytes());
         out.writeLong(lock.index);
         out.writeLong(lock.timeMs);
-        out.writeLong(lock.bytes);
+        out.writeLong(lock.size.lastingBytes());
+        if (withPeak) {
+            out.writeLong(lock.size.peakBytes);
+        }
         out.writeBoolean(lock.footprint.isWhole());
         write(out, lock.footprint.slots().toByteArray());
         out.writeInt(lock.footprint.keys().size());
@@ -214,10 +254,10 @@ public final class OpenTransactions {
     }
 
     /** Reads the state of {@link #freeze}. Threads: any. */
-    static OpenTransactions read(DataInputStream in) throws IOException {
+    static OpenTransactions read(DataInputStream in, boolean withPeaks) throws IOException {
         OpenTransactions open = new OpenTransactions();
         for (int left = in.readInt(); left > 0; left--) {
-            open.lock(readLock(in));
+            open.lock(readLock(in, withPeaks));
         }
         for (int left = in.readInt(); left > 0; left--) {
             open.commit(Terms.read(readBytes(in)), in.readLong());
@@ -225,11 +265,12 @@ public final class OpenTransactions {
         return open;
     }
 
-    private static Lock readLock(DataInputStream in) throws IOException {
+    private static Lock readLock(DataInputStream in, boolean withPeak) throws IOException {
         Terms terms = Terms.read(readBytes(in));
         long index = in.readLong();
         long timeMs = in.readLong();
         long bytes = in.readLong();
+        long peak = withPeak ? in.readLong() : 0;
         boolean isWhole = in.readBoolean();
         BitSet slots = BitSet.valueOf(readBytes(in));
         List<Key> keys = new ArrayList<>();
@@ -240,7 +281,10 @@ public final class OpenTransactions {
         for (int left = in.readInt(); left > 0; left--) {
             effects.add(new Effect(in.readInt(), in.readBoolean(), readCall(in)));
         }
-        return new Lock(terms, index, timeMs, new Footprint(keys, slots, isWhole), effects, bytes);
+        long ofEffects =
+                Math.min(bytes, effects.stream().mapToLong(Effect::heapBytes).sum());
+        Size size = new Size(ofEffects, bytes - ofEffects, peak);
+        return new Lock(terms, index, timeMs, new Footprint(keys, slots, isWhole), effects, size);
     }
 
     private static Queued readCall(DataInputStream in) throws IOException {

@@ -3,11 +3,11 @@ package io.raftkv.kvserver.apply;
 import io.raftkv.kvserver.apply.CommandLog.Observer;
 import io.raftkv.kvserver.apply.OpenTransactions.Effect;
 import io.raftkv.kvserver.apply.OpenTransactions.Lock;
+import io.raftkv.kvserver.apply.OpenTransactions.Size;
 import io.raftkv.kvserver.apply.TransactionPart.Terms;
 import io.raftkv.kvserver.apply.WriteAttempts.Undo;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.Queued;
-import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.MemoryState;
@@ -29,8 +29,6 @@ final class PartExecution extends Execution {
     /** The commit of a part must not fail. Its trial has kept the limits of a write. */
     static final Allowance UNLIMITED = new Allowance(MemoryState.FREE, Integer.MAX_VALUE, Integer.MAX_VALUE, -1);
 
-    private static final int EFFECT_BYTES = 64;
-
     private final Terms terms;
     /** The lock whose writes are repeated, or null. */
     private @Nullable Lock repeated;
@@ -38,6 +36,8 @@ final class PartExecution extends Execution {
     private @Nullable List<Effect> effects;
 
     private long effectBytes;
+    /** The most memory of the trial up to its last write. The commit repeats nothing behind that. */
+    private long peakBytes;
 
     PartExecution(
             CommandLog log,
@@ -80,14 +80,17 @@ final class PartExecution extends Execution {
         return Objects.requireNonNull(whole("exec", Undo.ALWAYS, length, true, () -> {
             effects = new ArrayList<>();
             effectBytes = 0;
+            peakBytes = 0;
             return replies(commands);
         }));
     }
 
     /** Returns the lock for the trial that has just succeeded. */
-    Lock lock(Footprint footprint) {
-        long bytes = effectBytes + Math.max(0, log.writes.meter().grown());
-        return new Lock(terms, seedIndex(), timeMs(), footprint, Objects.requireNonNull(effects), bytes);
+    Lock lock(Footprint footprint, boolean withPeak) {
+        long growth = Math.max(0, log.writes.meter().grown());
+        long beyond = peakBytes - effectBytes - growth;
+        Size size = new Size(effectBytes, growth, withPeak && beyond > WriteAttempts.QUICK_BYTES ? beyond : 0);
+        return new Lock(terms, seedIndex(), timeMs(), footprint, Objects.requireNonNull(effects), size);
     }
 
     private RespValue replies(List<Queued> commands) {
@@ -98,14 +101,18 @@ final class PartExecution extends Execution {
     @Override
     RespValue execute(Queued call, long maxSteps) {
         Command command = call.command();
-        if (effects != null && !command.isScript() && (command.isWrite() || isMessage(command))) {
-            long bytes = EFFECT_BYTES + RequestSize.of(call.args()).heapBytes();
-            log.writes.meter().hold(bytes);
-            effects.add(new Effect(
-                    log.place, isInScript, new Queued(0, command, call.args().clone())));
-            effectBytes += bytes;
+        if (effects == null || command.isScript() || !(command.isWrite() || isMessage(command))) {
+            return super.execute(call, maxSteps);
         }
-        return super.execute(call, maxSteps);
+        Effect effect = new Effect(
+                log.place, isInScript, new Queued(0, command, call.args().clone()));
+        long bytes = effect.heapBytes();
+        log.writes.meter().hold(bytes);
+        effects.add(effect);
+        effectBytes += bytes;
+        RespValue reply = super.execute(call, maxSteps);
+        peakBytes = log.writes.meter().peakBytes();
+        return reply;
     }
 
     /** Repeats the writes of a trial. */
@@ -113,7 +120,7 @@ final class PartExecution extends Execution {
         repeated = lock;
         int place = log.place;
         // The savepoint lets a long commit start again on another thread.
-        return Objects.requireNonNull(whole("exec", Undo.AT_LIMIT, lock.bytes() / 4, true, () -> {
+        return Objects.requireNonNull(whole("exec", Undo.AT_LIMIT, lock.size().lastingBytes() / 4, true, () -> {
             for (Effect effect : lock.effects()) {
                 log.place = effect.place();
                 isInScript = effect.isInScript();

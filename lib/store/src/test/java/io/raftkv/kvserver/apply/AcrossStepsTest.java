@@ -146,6 +146,34 @@ class AcrossStepsTest {
         assertThat(shard.log.sharing().phase()).isEqualTo(Sharing.Phase.SHARED);
     }
 
+    @Test
+    void aSnapshotHasThePeakOfACommit() throws Exception {
+        shard.run("set a " + "v".repeat(5 << 20));
+        lock("copy a b", "del b");
+        long peak = shard.log.transactions().peakBytes();
+        ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
+        shard.log.freeze().writeTo(snapshot);
+        Path golden = Path.of("src", "test", "resources", "golden", "log-state-with-peak.hex");
+        assertThat(HexFormat.of().formatHex(snapshot.toByteArray()))
+                .isEqualTo(Files.readString(golden).strip());
+
+        shard = new LoneShard(0, false);
+        shard.log.read(new ByteArrayInputStream(snapshot.toByteArray())).run();
+
+        assertThat(shard.log.transactions().peakBytes()).isEqualTo(peak).isGreaterThan(5 << 20);
+    }
+
+    @Test
+    void aLockOfLevelFiveHasNoPeak() throws Exception {
+        shard.run("set a " + "v".repeat(5 << 20));
+        TransactionPart part =
+                new TransactionPart(TERMS, List.of(), List.of(LoneShard.parse("copy a b"), LoneShard.parse("del b")));
+        shard.apply(AcrossEntries.part(5, part, LoneShard.LIMITS, 1, 1));
+
+        assertThat(shard.log.transactions().counts().locks()).isOne();
+        assertThat(shard.log.transactions().peakBytes()).isZero();
+    }
+
     /** The bytes of docs/internals/format.md. They must stay readable. */
     @Test
     void aSnapshotHasTheLocksAndTheSharedDatabase() throws Exception {
