@@ -234,7 +234,8 @@ public final class ServerMemory {
 
     /** Returns the most that {@link #dataBytes} may be now: {@code maxmemory}, or less if the heap lacks room. */
     public long dataLimit() {
-        return Math.min(maxBytes, dataBytes() + roomBytes());
+        // Without the peak of a commit. It passes, so a cache evicts no margin for it.
+        return Math.min(maxBytes, dataBytes() + ledger.lastingFreeBytes() - commits.growthBytes() - alwaysFreeBytes());
     }
 
     /** Returns by how much lasting memory can grow, whatever {@code maxmemory} is. May be negative. */
@@ -243,8 +244,12 @@ public final class ServerMemory {
     }
 
     /** A restart compiles the stored scripts again, perhaps after all other shards have loaded their data. */
+    private long alwaysFreeBytes() {
+        return Math.max(workBytes, sharedScripts.compilerBytes());
+    }
+
     private long keptFreeBytes() {
-        return Math.max(workBytes, Math.max(sharedScripts.compilerBytes(), commits.peakBytes()));
+        return Math.max(alwaysFreeBytes(), commits.peakBytes());
     }
 
     /** Like {@link #roomBytes}, beside the requests that have reserved more than the room for work. */
@@ -397,7 +402,7 @@ public final class ServerMemory {
      */
     public Allowance allowance(MemoryState state, long addedBytes, long reservedBytes) {
         // A little is always allowed, so that a write can free memory.
-        long free = ledger.freeBytes() + reservedBytes - commits.growthBytes() - commits.peakBytes();
+        long free = ledger.freeBytes() + reservedBytes - commits.growthBytes();
         for (LongSupplier replica : absent) {
             free -= replica.getAsLong();
         }

@@ -79,13 +79,23 @@ class RoomForCommitsTest {
     }
 
     @Test
-    void aReplicaThatLeavesKeepsNoRoom() throws CommandException {
-        long before = memory.dataLimit();
+    void aPeakNeitherLimitsThePartsInOtherShardsNorShrinksACache() throws CommandException {
+        long allowed = allowance().bytes();
+        long limit = memory.dataLimit();
         lockCopies("del");
-        assertThat(memory.dataLimit()).isLessThan(before - 10_000_000);
+
+        assertThat(allowance().bytes()).isGreaterThan(allowed - 1_000_000);
+        assertThat(memory.dataLimit()).isGreaterThan(limit - 1_000_000);
+    }
+
+    @Test
+    void aReplicaThatLeavesKeepsNoRoom() throws CommandException {
+        long before = memory.bytesUntilExhausted();
+        lockCopies("del");
+        assertThat(memory.bytesUntilExhausted()).isLessThan(before - 10_000_000);
 
         state.willClose();
-        assertThat(memory.dataLimit()).isGreaterThanOrEqualTo(before);
+        assertThat(memory.bytesUntilExhausted()).isGreaterThanOrEqualTo(before);
     }
 
     private ShardStateMachine newReplica() {

@@ -73,9 +73,7 @@ final class AcrossSteps {
         } else if (isHome) {
             open.commit(terms, entry.clusterTimeMs());
         } else {
-            long peakBefore = open.peakBytes();
             open.lock(execution.lock(footprint, Feature.COMMIT_PEAKS.isIn(level)));
-            log.grew(open.peakBytes() - peakBefore); // For the writes that have their allowances already.
         }
         return result;
     }

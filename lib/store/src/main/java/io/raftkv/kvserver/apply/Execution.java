@@ -242,7 +242,7 @@ sealed class Execution permits EarlyExecution, PartExecution {
         WriteAttempts.Write write = new WriteAttempts.Write(
                 name, undo, length > QUICK_WRITE_BYTES, undo == Undo.NEVER ? body : () -> held(body.get()));
         RespValue reply = mayBeLong
-                ? log.writes.execute(write, allowed, log.addedBytes(), engine)
+                ? log.writes.execute(write, allowed, bytesLeft(allowed), engine)
                 : log.writes.executeQuickly(write, allowed, engine);
         if (reply != null) {
             Meter meter = log.writes.meter();
@@ -251,6 +251,11 @@ sealed class Execution permits EarlyExecution, PartExecution {
             log.reportCounts();
         }
         return reply;
+    }
+
+    /** A write leaves the peak of the shard's open commits. If one of them did not fit, no later entry could make room for it. */
+    private long bytesLeft(Allowance allowed) {
+        return allowed.bytesLeft(log.addedBytes()) - log.transactions().peakBytes();
     }
 
     /** Ends a unit whose result could not be delivered, while it can still be undone. */

@@ -108,10 +108,10 @@ final class WriteAttempts {
     /**
      * Executes a write, however long it takes.
      *
-     * @param addedBytes see {@link CommandLog#addedBytes}
+     * @param leftBytes what other writes have left of the allowance
      * @throws LimitException {@link LimitException#RESULT}; nothing has changed
      */
-    RespValue execute(Write write, Allowance allowance, long addedBytes, Engine engine) {
+    RespValue execute(Write write, Allowance allowance, long leftBytes, Engine engine) {
         RespValue reply = isRepeated ? null : executeQuickly(write, allowance, engine);
         if (reply != null) {
             return reply;
@@ -121,7 +121,7 @@ final class WriteAttempts {
         isRepeated = true;
         longWork.begin(write.name());
         isRepeated = false;
-        long bytes = Math.max(quickBytes(allowance), allowance.bytesLeft(addedBytes));
+        long bytes = Math.max(quickBytes(allowance), leftBytes);
         try {
             return attempt(write, allowance, allowance.steps(), bytes, engine);
         } catch (LimitException e) {

@@ -151,15 +151,15 @@ class AcrossStepsTest {
         shard.run("set a " + "v".repeat(5 << 20));
         lock("copy a b", "del b");
         long peak = shard.log.transactions().peakBytes();
-        ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
-        shard.log.freeze().writeTo(snapshot);
-        Path golden = Path.of("src", "test", "resources", "golden", "log-state-with-peak.hex");
-        assertThat(HexFormat.of().formatHex(snapshot.toByteArray()))
-                .isEqualTo(Files.readString(golden).strip());
+        Path file = Path.of("src", "test", "resources", "golden", "log-state-with-peak.hex");
+        byte[] golden = HexFormat.of().parseHex(Files.readString(file).strip());
 
         shard = new LoneShard(0, false);
-        shard.log.read(new ByteArrayInputStream(snapshot.toByteArray())).run();
+        shard.log.read(new ByteArrayInputStream(golden)).run();
+        ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
+        shard.log.freeze().writeTo(snapshot);
 
+        assertThat(snapshot.toByteArray()).isEqualTo(golden);
         assertThat(shard.log.transactions().peakBytes()).isEqualTo(peak).isGreaterThan(5 << 20);
     }
 
