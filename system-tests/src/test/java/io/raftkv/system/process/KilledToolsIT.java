@@ -160,10 +160,14 @@ class KilledToolsIT {
             assertThat(round).as("rounds without a kill in the middle").isLessThan(ROUNDS + 40);
             String[] line = prepare.call();
             long moment = random.nextLong(wholeMs / 2, wholeMs);
-            runUntil(moment, line);
+            long usedMs = runUntil(moment, line);
             boolean isHit = afterKill.call();
             System.out.printf(
-                    "seed %d, %s: killed at %d of %d ms, midway: %b%n", SEED, line[0], moment, wholeMs, isHit);
+                    "seed %d, %s: %s at %d of %d ms, midway: %b%n",
+                    SEED, line[0], usedMs < moment ? "ended" : "killed", usedMs, wholeMs, isHit);
+            if (usedMs < moment) {
+                wholeMs = usedMs; // The first run may have needed far more than the later ones.
+            }
             if (isHit) {
                 hits++;
                 run(line);
