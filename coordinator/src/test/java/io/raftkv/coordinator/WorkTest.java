@@ -54,11 +54,11 @@ class WorkTest extends WithServiceClients {
     @ValueSource(strings = {"resign", "close", "close the client"})
     @Tag("full")
     void theSuccessorWaitsUntilTheWorkHasReturnedHoweverLongThatTakes(String end) throws Exception {
+        ServiceClient other = connect(); // The first connection of a JVM can take more than a second.
         ServiceClient client = connect(config().withRequestTimeoutMs(1_000));
         SlowToStop work = new SlowToStop();
         Election first = client.lead("jobs", "a", work);
         CompletableFuture<Long> next = new CompletableFuture<>();
-        ServiceClient other = connect();
         other.lead("jobs", "b", token -> {
             next.complete(token);
             new CountDownLatch(1).await();
