@@ -60,10 +60,11 @@ final class LeaderChangeLog {
 
     private void warn(ShardGroup shard) {
         if (shard.view().leader() == null && table.group(shard.shard()) == shard) {
+            String former = last.get(shard.shard());
             LOG.warn(
-                    "shard {}: no leader (was {}); its servers elect one when a majority of them is up",
+                    "shard {}: no leader{}; its servers elect one when a majority of them is up",
                     shard.shard(),
-                    last.get(shard.shard()));
+                    former == null ? "" : " (was " + former + ")");
         }
     }
 }
