@@ -15,7 +15,12 @@ final class CommitRoom {
     private volatile long growthBytes;
     private volatile long peakBytes;
 
-    /** What the commits of one replica will add to its data, and the most that one of them needs beyond that. */
+    /**
+     * The memory for the open commits of one replica.
+     *
+     * @param growthBytes the data that all of them add
+     * @param peakBytes the most working memory that one of them needs
+     */
     record Need(long growthBytes, long peakBytes) {
         static final Need NONE = new Need(0, 0);
     }

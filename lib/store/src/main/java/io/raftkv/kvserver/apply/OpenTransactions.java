@@ -113,7 +113,7 @@ public final class OpenTransactions {
         return growthBytes;
     }
 
-    /** Returns the most that one of these commits needs beyond that, while it runs. */
+    /** Returns the most working memory that the commit of one lock needs. */
     public long peakBytes() {
         return peakBytes;
     }
