@@ -122,6 +122,12 @@ abstract class LeaderCall extends RetriedCall {
                 : null;
     }
 
+    /** A long write may take any time, as in Redis. Only a caller with a shorter time-out can do without its result. */
+    @Override
+    protected final int overtimeMs() {
+        return timeoutMs >= TIMEOUT_MS && link.isHeldUp() ? TIMEOUT_MS : 0;
+    }
+
     private boolean canFetchAgain(RespValue error) {
         if (ErrorCode.of(error) != ErrorCode.REPLYDROPPED || SessionToken.DROPPED.equals(error) || hasGone(reply)) {
             return false;

@@ -63,6 +63,9 @@ final class LeaderConnection {
     interface Sender {
         int shard();
 
+        /** See {@link LongWriteNotices}. Replies keep their order, so the long write of one shard holds up all senders. */
+        void noteLongWrite();
+
         /** Returns for how long a server may send no reply before the connection closes; 0 if it no longer leads. */
         int patienceMs(HostPort server);
     }
@@ -214,7 +217,9 @@ final class LeaderConnection {
     }
 
     private void received(RespValue.Push message) {
-        if (cache != null && message.items().get(0).asText().equals("invalidate")) {
+        if (LongWriteNotices.NOTICE.equals(message)) {
+            senders.keySet().forEach(Sender::noteLongWrite);
+        } else if (cache != null && message.items().get(0).asText().equals("invalidate")) {
             RespValue keys = message.items().get(1);
             cache.invalidate(
                     keys.isNull()

@@ -18,6 +18,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -53,7 +55,7 @@ public final class LeaderLink implements LeaderConnection.Sender {
 
     /** A leader that sends no reply for so long hangs, or is cut off. */
     private static final int PATIENCE_MS = 10_000;
-    /** The same for a leader that the replica of this server follows. It does not hang, but it may execute a long write. */
+    /** The same for a leader that the replica of this server follows. It does not hang, and earlier releases do not report a long write. */
     private static final int PATIENCE_WITH_FOLLOWED_MS = 40_000;
 
     /** The same for a server that only a redirection has named. Leaders register within this time. */
@@ -88,6 +90,9 @@ public final class LeaderLink implements LeaderConnection.Sender {
     private @Nullable LeaderConnection connection;
     /** The connections for transactions across shards and for the feed. The links of all shards share them, to send fewer packets. */
     private final Map<HostPort, LeaderConnection> common;
+
+    /** When the leader has last reported a long write. */
+    private OptionalLong noticeNanos = OptionalLong.empty();
 
     private long callsWithoutRoom;
     private long lastWait;
@@ -236,9 +241,27 @@ public final class LeaderLink implements LeaderConnection.Sender {
     }
 
     @Override
+    public void noteLongWrite() {
+        noticeNanos = OptionalLong.of(System.nanoTime());
+    }
+
+    private boolean hasNotice() {
+        return noticeNanos.isPresent()
+                && System.nanoTime() - noticeNanos.getAsLong() < TimeUnit.MILLISECONDS.toNanos(PATIENCE_MS);
+    }
+
+    /** Returns whether a long write explains why the leader does not reply. All replicas execute it. */
+    boolean isHeldUp() {
+        ShardGroup group = table.group(shard);
+        return hasNotice() || group != null && group.isHeldUp();
+    }
+
+    @Override
     public int patienceMs(HostPort server) {
         if (!server.equals(leader())) {
             return 0;
+        } else if (hasNotice()) {
+            return Integer.MAX_VALUE;
         }
         ShardGroup group = table.group(shard);
         if (group != null && group.group().leader() != null) {

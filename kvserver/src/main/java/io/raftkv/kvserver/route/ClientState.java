@@ -9,6 +9,7 @@ import io.raftkv.kvserver.command.script.ScriptRights;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.metrics.LoopStatistics;
 import io.raftkv.kvserver.metrics.MeasuredClient;
+import io.raftkv.kvserver.plain.LongWriteNotices;
 import io.raftkv.kvserver.plain.Waiter;
 import io.raftkv.kvserver.pubsub.PlainCache;
 import io.raftkv.kvserver.pubsub.Subscriptions;
@@ -80,8 +81,8 @@ public final class ClientState implements MeasuredClient {
     @Nullable
     public PlainClient plain;
 
-    /** Whether the client is another server, and has sent RKV.FORWARD. */
-    public boolean forwards;
+    /** Null unless the client is another server, and has sent RKV.FORWARD. */
+    public @Nullable LongWriteNotices forwarded;
 
     /** The commands that wait for their keys for the clients of another server, by their ids. */
     public final Map<Long, Waiter> waiting = new HashMap<>();

@@ -7,6 +7,7 @@ import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.kvserver.plain.AcrossWork;
+import io.raftkv.kvserver.plain.LongWriteNotices;
 import io.raftkv.kvserver.plain.ShardWork;
 import io.raftkv.kvserver.pubsub.ChangeNotifier;
 import io.raftkv.kvserver.pubsub.PlainCache;
@@ -53,9 +54,10 @@ final class ForwardCommand implements CommandHandler {
 
     @Override
     public void command(RespConnection connection, byte[][] args, Reply reply) {
-        ClientState.of(connection).forwards = true;
+        LongWriteNotices notices = noticesFor(connection);
         try {
             int shard = shardIn(args[1]);
+            notices.watch(shard);
             ShardWork work = AcrossWork.parse(args, limits);
             if (work.isWrite() && ClientState.of(connection).forwardedCache == null) {
                 connection.willPushResults();
@@ -85,6 +87,14 @@ final class ForwardCommand implements CommandHandler {
         } catch (CommandException e) {
             reply.send(e.reply());
         }
+    }
+
+    private LongWriteNotices noticesFor(RespConnection connection) {
+        ClientState client = ClientState.of(connection);
+        if (client.forwarded == null) {
+            client.forwarded = new LongWriteNotices(table, connection);
+        }
+        return client.forwarded;
     }
 
     private int shardIn(byte[] arg) throws CommandException {

@@ -289,7 +289,7 @@ public final class KvHandler implements RespHandler {
     /** Another server repeats its requests itself, and its blocked commands must end at once. */
     @Override
     public boolean finishesPipeline(RespConnection connection) {
-        return !ClientState.of(connection).forwards && !waits(connection);
+        return ClientState.of(connection).forwarded == null && !waits(connection);
     }
 
     @Override

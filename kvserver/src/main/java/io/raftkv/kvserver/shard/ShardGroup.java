@@ -370,6 +370,12 @@ public final class ShardGroup {
         return longWrites == null ? "" : longWrites.describe();
     }
 
+    /** See {@link LongWriteThread#holdsUpShard}. Threads: any. */
+    public boolean isHeldUp() {
+        LongWriteThread longWrites = state.longWrites();
+        return longWrites != null && longWrites.holdsUpShard();
+    }
+
     /** See {@link CommandLog#writeCount}. Threads: any. */
     public long writeCount() {
         return state.log().writeCount();

@@ -3,13 +3,22 @@ package io.raftkv.kvserver.service;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.netty.channel.embedded.EmbeddedChannel;
 import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.plain.LeaderLink;
+import io.raftkv.kvserver.plain.OwnReply;
+import io.raftkv.kvserver.plain.ShardClient;
+import io.raftkv.kvserver.plain.ShardWork;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import io.raftkv.testkit.Patience;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -72,6 +81,90 @@ class BusyShardTest {
             server.longWritePermits.release();
             assertThat(Patience.get(held)).isEqualTo(RespValue.integer(1));
         }
+    }
+
+    @Test
+    void aCallOutlastsALongWriteButNotALeaderThatHangs() throws Exception {
+        try (FakeServer server = new FakeServer(1)) {
+            CompletableFuture<RespValue> write = holdLongWrite(server, server.client());
+            EmbeddedChannel clock = new EmbeddedChannel();
+            clock.freezeTime();
+            Runnable timeOut = () -> {
+                clock.advanceTimeBy(ShardClient.TIMEOUT_MS, TimeUnit.MILLISECONDS);
+                clock.runPendingTasks();
+            };
+            LeaderLink.Leader silent = (LeaderLink.Leader) Proxy.newProxyInstance(
+                    getClass().getClassLoader(),
+                    new Class<?>[] {LeaderLink.Leader.class},
+                    (leader, method, args) -> null);
+            ShardClient shard = new ShardClient(server.table, 0, clock.eventLoop(), silent);
+            CompletableFuture<RespValue> patient = new CompletableFuture<>();
+            CompletableFuture<RespValue> hurried = new CompletableFuture<>();
+            shard.repeat(new ShardWork.Count(), new OwnReply(clock.eventLoop()), patient::complete);
+            shard.repeat(new ShardWork.Count(), 1_000, new OwnReply(clock.eventLoop()), hurried::complete);
+
+            timeOut.run();
+            assertThat(hurried).isCompletedWithValueMatching(RespValue::isError);
+            server.longWritePermits.release();
+            Patience.get(write);
+            timeOut.run();
+            assertThat(patient).isNotDone();
+
+            server.advance(Duration.ofMillis(ShardClient.TIMEOUT_MS));
+            await().until(() -> !server.table.group(0).isHeldUp());
+            timeOut.run();
+            assertThat(patient).isCompletedWithValueMatching(RespValue::isError);
+        }
+    }
+
+    @Test
+    void aServerThatForwardsLearnsOfALongWrite() throws Exception {
+        try (FakeServer server = new FakeServer(1)) {
+            holdLongWrite(server, server.client());
+            CompletableFuture<RespValue.Push> notice = new CompletableFuture<>();
+            CompletableFuture<RespValue> count = server.client(
+                            server.port(),
+                            RespClient.Options.DEFAULT.withProtocol(3).withOnPush(notice::complete))
+                    .send(new ShardWork.Count().toArgs(0));
+
+            assertThat(Patience.get(notice)).isEqualTo(RespValue.push("long-write", RespValue.integer(0)));
+            server.longWritePermits.release();
+            assertThat(Patience.get(count).isError()).isFalse();
+        }
+    }
+
+    @Test
+    @Tag("full")
+    @Tag("soak")
+    void plainClientsOfEachServerGetTheirRepliesAfterMoreThanAMinute() throws Exception {
+        try (FakeServer leader = new FakeServer(1);
+                FakeServer other = FakeServer.forwardingTo(leader)) {
+            List<CompletableFuture<RespValue>> replies = new ArrayList<>();
+            replies.add(holdLongWrite(leader, other.plainClient()));
+            for (FakeServer server : List.of(leader, other)) {
+                replies.add(server.plainClient().send("BLPOP", "queue", "0"));
+                replies.add(server.plainClient().send("RPUSH", "queue", "job"));
+                replies.add(server.plainClient().send("GET", "k"));
+            }
+
+            assertThat(CompletableFuture.anyOf(replies.toArray(CompletableFuture[]::new)))
+                    .failsWithin(Duration.ofMillis(ShardClient.TIMEOUT_MS + 5_000))
+                    .withThrowableOfType(TimeoutException.class);
+            leader.longWritePermits.release();
+
+            for (CompletableFuture<RespValue> reply : replies) {
+                assertThat(Patience.get(reply)).matches(value -> !value.isError() && !value.isNull());
+            }
+            assertThat(Patience.get(other.plainClient().send("GET", "k"))).isEqualTo(RespValue.bulk("1"));
+        }
+    }
+
+    private static CompletableFuture<RespValue> holdLongWrite(FakeServer leader, RespClient client) {
+        leader.longWritePermits.drainPermits();
+        CompletableFuture<RespValue> reply =
+                client.send("EVAL", "for i = 1, 300000 do end return redis.call('incr', KEYS[1])", "1", "k");
+        await().until(leader.longWritePermits::hasQueuedThreads);
+        return reply;
     }
 
     @Test

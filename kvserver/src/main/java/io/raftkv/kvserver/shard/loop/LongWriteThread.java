@@ -41,6 +41,9 @@ public final class LongWriteThread implements LongWork {
     /** Half of the time between heartbeats. */
     private static final long MAX_BUSY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
+    /** The time to send the result of a long write, and to serve the requests behind it. */
+    private static final long CATCH_UP_NANOS = TimeUnit.SECONDS.toNanos(10);
+
     private final ShardLoop loop;
     private final Supplier<@Nullable Engine> engine;
     private final Supplier<ReplicaRoom> room;
@@ -57,7 +60,7 @@ public final class LongWriteThread implements LongWork {
     /** See {@link #takePeakBytes}. */
     private long mostBytes;
 
-    private OptionalLong endedNanos = OptionalLong.empty();
+    private volatile OptionalLong endedNanos = OptionalLong.empty();
     private volatile @Nullable Running running;
 
     private record Running(String name, long sinceNanos) {}
@@ -193,6 +196,11 @@ public final class LongWriteThread implements LongWork {
     /** Returns whether the last long write has ended less than so long ago. */
     public boolean hasEndedWithin(long nanos) {
         return endedNanos.isPresent() && loop.nowNanos() - endedNanos.getAsLong() < nanos;
+    }
+
+    /** Returns whether requests may be late because of a long write, which runs or has just ended. Threads: any. */
+    public boolean holdsUpShard() {
+        return loop.isAway() || hasEndedWithin(CATCH_UP_NANOS);
     }
 
     /** Returns the long write that runs, such as "EVAL for 12 s"; or an empty text. Threads: any. */

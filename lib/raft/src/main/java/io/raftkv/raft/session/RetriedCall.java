@@ -57,6 +57,11 @@ public abstract class RetriedCall implements Completion {
         return false;
     }
 
+    /** Called when the time has run out. Returns for how many more milliseconds the call waits; 0 to let it fail. */
+    protected int overtimeMs() {
+        return 0;
+    }
+
     /** Called once if the call has succeeded. */
     protected abstract void ended(@Nullable Object result);
 
@@ -68,7 +73,7 @@ public abstract class RetriedCall implements Completion {
 
     /** Starts the call with its first attempt. */
     public final void start() {
-        deadline = loop.schedule(TimeUnit.MILLISECONDS.toNanos(timeoutMs), this::outOfTime, this::loopEnded);
+        waitUpTo(timeoutMs);
         if (!isEnded) {
             tryOnce();
         }
@@ -78,8 +83,12 @@ public abstract class RetriedCall implements Completion {
     protected final void restartTimeout() {
         if (!isEnded && deadline != null) {
             deadline.cancel();
-            deadline = loop.schedule(TimeUnit.MILLISECONDS.toNanos(timeoutMs), this::outOfTime, this::loopEnded);
+            waitUpTo(timeoutMs);
         }
+    }
+
+    private void waitUpTo(int ms) {
+        deadline = loop.schedule(TimeUnit.MILLISECONDS.toNanos(ms), this::outOfTime, this::loopEnded);
     }
 
     private void loopEnded() {
@@ -178,6 +187,11 @@ public abstract class RetriedCall implements Completion {
 
     private void outOfTime() {
         if (isEnded) {
+            return;
+        }
+        int overtimeMs = overtimeMs();
+        if (overtimeMs > 0) {
+            waitUpTo(overtimeMs);
             return;
         }
         RaftException last = refusal;

@@ -1,0 +1,52 @@
+package io.raftkv.kvserver.plain;
+
+import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.resp.RespConnection;
+import io.raftkv.resp.RespValue;
+import java.util.BitSet;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Tells a server that forwards work when a long write holds it up. Otherwise that server could not tell a busy leader from one that hangs.
+ *
+ * <p>Threads: the loop of the connection.
+ */
+public final class LongWriteNotices {
+    /** Earlier releases take it for the result of a command with the id 0, which does not exist. */
+    static final RespValue.Push NOTICE = RespValue.push("long-write", RespValue.integer(0));
+
+    private static final int INTERVAL_MS = 1_000;
+
+    private final ShardTable table;
+    private final RespConnection connection;
+    private final BitSet shards = new BitSet();
+
+    public LongWriteNotices(ShardTable table, RespConnection connection) {
+        this.table = table;
+        this.connection = connection;
+    }
+
+    /** Reports the long writes of a shard until the connection ends. */
+    public void watch(int shard) {
+        if (shards.isEmpty()) {
+            checkLater();
+        }
+        shards.set(shard);
+    }
+
+    private void checkLater() {
+        connection.eventLoop().schedule(this::check, INTERVAL_MS, TimeUnit.MILLISECONDS);
+    }
+
+    private void check() {
+        if (connection.isClosing()) {
+            return;
+        }
+        // A message behind much unread output would close the connection.
+        boolean mayPush = connection.protocol() == 3 && connection.hasRoomForReplies();
+        if (mayPush && shards.stream().mapToObj(table::group).anyMatch(group -> group != null && group.isHeldUp())) {
+            connection.push(NOTICE);
+        }
+        checkLater();
+    }
+}
