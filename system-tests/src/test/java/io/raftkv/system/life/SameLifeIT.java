@@ -21,7 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("full")
 class SameLifeIT {
-    private static final int LANES = Integer.getInteger("life.lanes", 8);
+    /** They share one JVM, and so its thread for TLS handshakes, which serves the newest first. With more nodes, some handshakes starve. */
+    private static final int NODES_AT_ONCE = 9;
 
     @TempDir
     Path folder;
@@ -49,7 +50,7 @@ class SameLifeIT {
                     .forEach(seeds::add);
         }
         Stream.generate(() -> CompletableFuture.runAsync(() -> lane(nodes, seeds), OwnThread::start))
-                .limit(Math.min(LANES, seeds.size()))
+                .limit(Math.min(Integer.getInteger("life.lanes", NODES_AT_ONCE / nodes), seeds.size()))
                 .toList()
                 .forEach(CompletableFuture::join);
         assertThat(failures).as("the failures by their value of -Dlife.seeds").isEmpty();
