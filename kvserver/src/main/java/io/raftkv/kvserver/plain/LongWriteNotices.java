@@ -7,7 +7,7 @@ import java.util.BitSet;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tells a server that forwards work when a long write holds it up. Otherwise that server could not tell a busy leader from one that hangs.
+ * Reports long writes to a forwarding server. Without these notices, a busy leader looks like one that hangs.
  *
  * <p>Threads: the loop of the connection.
  */

@@ -18,8 +18,8 @@ final class CommitRoom {
     /**
      * The memory for the open commits of one replica.
      *
-     * @param growthBytes the data that all of them add
-     * @param peakBytes the most working memory that one of them needs
+     * @param growthBytes the data that the commits add together
+     * @param peakBytes the highest working memory of a single commit
      */
     record Need(long growthBytes, long peakBytes) {
         static final Need NONE = new Need(0, 0);

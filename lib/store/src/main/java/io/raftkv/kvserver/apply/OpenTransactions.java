@@ -113,7 +113,7 @@ public final class OpenTransactions {
         return growthBytes;
     }
 
-    /** Returns the most working memory that the commit of one lock needs. */
+    /** Returns the highest working memory of a single commit. */
     public long peakBytes() {
         return peakBytes;
     }
