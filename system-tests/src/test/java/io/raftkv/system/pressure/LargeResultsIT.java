@@ -28,6 +28,7 @@ class LargeResultsIT {
     private static final List<Integer> DATABASES = List.of(Place.CLUSTER, 0, 1);
     private static final int PUSHES = 50;
     private static final int JOB_BYTES = 8_000_000;
+    private static final int PART_BYTES = 200_000;
 
     private final AtomicInteger replies = new AtomicInteger();
     private final AtomicInteger refusals = new AtomicInteger();
@@ -107,6 +108,37 @@ class LargeResultsIT {
             assertThat(replies).hasValue(clients - refusals.get());
             assertThat(replies).hasValueGreaterThanOrEqualTo(leastReplies);
             cluster.awaitShards();
+        }
+    }
+
+    /** The last server of the third row has no room for what its leader allows. */
+    @ParameterizedTest
+    @CsvSource({"memory, 256, APPEND, GETEX", "rocksdb, 256, RPUSH, LPOP", "memory, 1024, RPUSH, LPOP"})
+    void theResultOfOneCommandEndsNoServer(String engine, int heapMb, String add, String take, @TempDir Path folder)
+            throws Exception {
+        try (Cluster cluster =
+                new Cluster(new Setup(heapMb, 256, engine, "noeviction", 1, "spread", 2, "", false), folder)) {
+            cluster.start();
+            Place data = new Place(cluster.group().get(0), 0, "");
+            for (int parts : List.of(100, 250, 500)) {
+                cluster.run(data, "DEL", "k");
+                for (int i = 0; i < parts; i++) {
+                    cluster.run(data, add, "k", Writers.value(PART_BYTES));
+                }
+                try (Connection client = data.connect()) {
+                    RespValue reply = client.call(take, "k", take.equals("LPOP") ? parts : "PERSIST");
+                    if (reply.isError()) {
+                        assertThat(reply.errorMessage()).endsWith("nothing was changed");
+                    } else {
+                        assertThat(reply.heapBytes()).isGreaterThan((long) parts * PART_BYTES);
+                        replies.incrementAndGet();
+                    }
+                }
+            }
+            cluster.run(data, "DEL", "k");
+            cluster.awaitShards();
+            cluster.assertNeverOutOfMemory();
+            assertThat(replies).hasPositiveValue();
         }
     }
 

@@ -256,7 +256,7 @@ public final class ShardStateMachine implements BoundedResults {
 
     @Override
     public Object apply(EntryInfo entry, Bytes command) {
-        return applyWithin(entry, command, Long.MAX_VALUE);
+        return execute(entry, command, Long.MAX_VALUE, false);
     }
 
     /** The level of a command alone does not decide: a refusal, for example, always has the first level. */
@@ -267,6 +267,10 @@ public final class ShardStateMachine implements BoundedResults {
 
     @Override
     public Object applyWithin(EntryInfo entry, Bytes command, long maxBytes) {
+        return execute(entry, command, maxBytes, true);
+    }
+
+    private Object execute(EntryInfo entry, Bytes command, long maxBytes, boolean isResultKept) {
         if (stored != null) {
             stored.beginCommand();
         }
@@ -284,7 +288,7 @@ public final class ShardStateMachine implements BoundedResults {
             }
             RespValue result = log.applyWithin(entry, command, maxBytes, engine);
             memory.countCommits(log);
-            RespValue kept = longWrites == null ? result : longWrites.keep(result);
+            RespValue kept = longWrites == null ? result : longWrites.keep(result, isResultKept);
             return kept == null ? DECLINED : kept;
         } catch (NoRoomException e) {
             willDropData();

@@ -56,12 +56,6 @@ sealed class Execution permits EarlyExecution, PartExecution {
     /** A reply exists as objects, and encoded. */
     private static final int REPLY_COPIES = 2;
 
-    /** Further encoded copies: one for the session on disk, and one for the server of the client. */
-    private static final int LATER_COPIES = 2;
-
-    /** So much of one later copy does not count. Otherwise no script could take the largest value from a small, full server. */
-    private static final long UNCOUNTED_BYTES = 8 << 20;
-
     final CommandLog log;
     final Engine engine;
     private final EntryInfo entry;
@@ -76,6 +70,9 @@ sealed class Execution permits EarlyExecution, PartExecution {
 
     /** The memory of the servers, for the present command, transaction or script. */
     private MemoryState memory = MemoryState.FREE;
+
+    /** Whether the present command is the whole write. */
+    private boolean isSingle;
 
     /** Whether the present command was called by a script. */
     boolean isInScript;
@@ -231,8 +228,22 @@ sealed class Execution permits EarlyExecution, PartExecution {
                 || allowance.memory() == MemoryState.EXHAUSTED
                         && command.isWrite()
                         && Feature.GROWTH_AT_THE_LIMIT.isIn(level);
-        return whole(
-                command.spec().name(), isUnit ? Undo.AT_LIMIT : Undo.NEVER, length, mayBeLong, () -> execute(call));
+        return isUnit
+                ? whole(command.spec().name(), Undo.AT_LIMIT, length, mayBeLong, () -> execute(call))
+                : whole(command.spec().name(), Undo.NEVER, length, mayBeLong, () -> executeSingle(call));
+    }
+
+    /** Without a savepoint, a command must have room for its result before its first change. */
+    private RespValue executeSingle(Queued call) {
+        if (Feature.KEPT_RESULTS.isIn(level) && call.command().returnsValue(call.args())) {
+            log.writes.meter().expectResult();
+        }
+        isSingle = true;
+        try {
+            return execute(call);
+        } finally {
+            isSingle = false;
+        }
     }
 
     final @Nullable RespValue whole(String name, Undo undo, long length, boolean mayBeLong, Supplier<RespValue> body) {
@@ -258,12 +269,10 @@ sealed class Execution permits EarlyExecution, PartExecution {
         return allowed.bytesLeft(log.addedBytes()) - log.transactions().peakBytes();
     }
 
-    /** Ends a unit whose result could not be delivered, while it can still be undone. */
+    /** Ends a write whose result could not be delivered, if it can be undone or has changed nothing. */
     private RespValue held(RespValue result) {
         if (log.writes.meter().peakBytes() > WriteAttempts.QUICK_BYTES && Feature.KEPT_RESULTS.isIn(level)) {
-            long encoded = ReplySize.encoded(result);
-            long later = LATER_COPIES * encoded - Math.min(encoded, UNCOUNTED_BYTES);
-            log.writes.meter().holdResult(ReplySize.of(result) + encoded, later);
+            log.writes.meter().holdResult(ReplySize.of(result), ReplySize.encoded(result));
         }
         return result;
     }
@@ -287,6 +296,9 @@ sealed class Execution permits EarlyExecution, PartExecution {
         }
         log.sharing().check(call);
         RespValue reply = run(call, maxSteps);
+        if (isSingle) {
+            held(reply); // Nothing would undo the effects below.
+        }
         publish(call);
         log.checksum().add(reply, engine.size(), engine.bytes());
         if (call.command().isWrite()) {

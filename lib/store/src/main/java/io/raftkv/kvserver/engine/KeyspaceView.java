@@ -307,7 +307,7 @@ class KeyspaceView implements View {
             throw new IndexOutOfBoundsException("the string has no bytes [" + from + ", " + to + ")");
         }
         if (to - from > PIECE_BYTES) {
-            steps.allocate(to - from);
+            steps.allocate(to - from, to - from);
         }
     }
 
@@ -417,8 +417,8 @@ class KeyspaceView implements View {
     }
 
     @Override
-    public void allocate(long bytes) {
-        steps.allocate(bytes);
+    public void allocate(long bytes, long contentBytes) {
+        steps.allocate(bytes, contentBytes);
     }
 
     @Override

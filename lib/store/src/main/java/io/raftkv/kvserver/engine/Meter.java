@@ -15,6 +15,12 @@ public final class Meter {
     /** The heap of a copied row besides its bytes: the head of the array, and the objects that refer to it. */
     private static final int COPY_BYTES = 48;
 
+    /** Further encoded copies of a result: one for the session on disk, and one for the server of the client. */
+    private static final int LATER_COPIES = 2;
+
+    /** So much of one later copy does not count. Otherwise no write could take the largest value from a small, full server. */
+    private static final long UNCOUNTED_BYTES = 8 << 20;
+
     /** Larger numbers count as this one, so that no sum overflows. */
     private static final long MAX = 1L << 60;
 
@@ -29,11 +35,15 @@ public final class Meter {
     /** What the present command has copied from the engine. */
     private long copied;
 
+    /** The stored bytes in all copies of the write, without their objects. */
+    private long content;
+
     private long held;
     private long ofScript;
     private long grown;
     private long peak;
 
+    private boolean expectsResult;
     private boolean hasChanged;
     /** {@link #onLarge} is called above these bytes. */
     private long nextReport;
@@ -60,6 +70,8 @@ public final class Meter {
         ofScript = 0;
         grown = 0;
         peak = 0;
+        content = 0;
+        expectsResult = false;
         hasChanged = false;
         nextReport = largeBytes;
     }
@@ -114,15 +126,22 @@ public final class Meter {
         check(0);
     }
 
-    /**
-     * Counts the result of the write, whose parts {@link #hold} may have counted already.
-     *
-     * @param laterBytes must fit too, but only some servers take them, after the write
-     */
-    public void holdResult(long bytes, long laterBytes) {
+    /** Counts the result of the write, as objects and encoded. {@link #hold} may have counted its parts already. */
+    public void holdResult(long objectBytes, long encodedBytes) {
+        long bytes = objectBytes + encodedBytes;
         copied = 0;
         held = Math.max(held, bytes);
-        check(Math.max(0, bytes + laterBytes - held));
+        check(Math.max(0, bytes + laterBytes(encodedBytes) - held));
+    }
+
+    /** These bytes must fit too, but only some servers take them, after the write. */
+    private static long laterBytes(long encodedBytes) {
+        return LATER_COPIES * encodedBytes - Math.min(encodedBytes, UNCOUNTED_BYTES);
+    }
+
+    /** States that the write is one command, which returns what it copies before its first change. */
+    public void expectResult() {
+        expectsResult = true;
     }
 
     /** Returns the most memory that {@link #holdForScript} accepts now. */
@@ -146,15 +165,19 @@ public final class Meter {
         copied = 0;
     }
 
-    /** Counts an array that the present command may keep until it ends. */
-    void copy(long bytes) {
+    /** Counts an array that the present command may keep until it ends, see {@link View#allocate(long, long)}. */
+    void copy(long bytes, long contentBytes) {
         copied = Math.min(MAX, copied + Math.min(MAX, bytes) + COPY_BYTES);
+        content = Math.min(MAX, content + contentBytes);
         check(0);
     }
 
     /** Called before each change. A command that cannot be undone must have room to store all that it has copied. */
     void change(long bytes) {
         check(newPages == null ? Math.max(bytes, copied) : bytes);
+        if (expectsResult && newPages == null && !hasChanged && peak > largeBytes) {
+            check(content + laterBytes(content));
+        }
         hasChanged = true;
     }
 

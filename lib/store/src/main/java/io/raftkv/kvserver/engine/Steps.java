@@ -60,13 +60,13 @@ final class Steps {
     /** Counts the memory of a copy that the command may keep. */
     void keep(long bytes) {
         if (keepsRows) {
-            allocate(bytes);
+            allocate(bytes, bytes);
         }
     }
 
-    void allocate(long bytes) {
+    void allocate(long bytes, long contentBytes) {
         if (meter != null) {
-            meter.copy(bytes);
+            meter.copy(bytes, contentBytes);
         }
     }
 

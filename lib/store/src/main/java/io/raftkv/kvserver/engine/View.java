@@ -165,7 +165,12 @@ public interface View {
      *
      * @throws LimitException if the write would need more memory than allowed
      */
-    default void allocate(long bytes) {}
+    default void allocate(long bytes) {
+        allocate(bytes, 0);
+    }
+
+    /** Like {@link #allocate(long)}, for memory with {@code contentBytes} of stored data. A reply with these needs further copies. */
+    default void allocate(long bytes, long contentBytes) {}
 
     /** The command drops most rows that it reads from now on. They do not count as its memory, and it calls {@link #allocate} for the rest. */
     default void keepNoRows() {}

@@ -26,10 +26,13 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Applies each write on two replicas. One of them repeats long writes, as a shard does that moves to another thread. */
 @Tag("full")
@@ -176,6 +179,47 @@ class WholeWritesTest {
 
         assertUndone(() -> eval(script), "OOM");
         assertThat(eval(script.replace("20e6", "15e6"))).isInstanceOf(RespValue.Bulk.class);
+    }
+
+    /** Each reply has 6 MB. The first limit has room for two copies of it. */
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "append k V | getex k; getex k ex 100; set k v nx get; set k v get",
+                "append k V | getset k v",
+                "append k V | getdel k",
+                "rpush k V | sort k by nosort; lrange k 0 -1; lpop k 30",
+                "rpush k V | blmpop 0 1 k right count 30",
+                "sadd k V | srandmember k -30; spop k 29",
+                "zadd k 1 V | zpopmin k 30",
+                "zadd k 1 V | zmpop 1 k max count 29",
+                "hset k N V | hgetex k ex 100 fields 30 ALL; hgetdel k fields 30 ALL",
+                "xadd s N f V | xreadgroup group g a streams s >; xreadgroup group g a streams s 0;"
+                        + " xclaim s g b 0 ALL; xautoclaim s g c 0 0"
+            })
+    void aCommandChangesNothingIfTheCopiesOfItsResultDoNotFit(String fill, String commands) throws Exception {
+        level = Feature.KEPT_RESULTS.level();
+        run("xgroup", "create", "s", "g", "0", "mkstream");
+        List<String> numbers =
+                IntStream.rangeClosed(1, 30).mapToObj(Integer::toString).toList();
+        for (String number : numbers) {
+            run(fill.replace("N", number)
+                    .replace("V", number + "x".repeat(200_000))
+                    .split(" "));
+        }
+
+        for (String command : commands.split("; ")) {
+            String[] words = command.replace("ALL", String.join(" ", numbers)).split(" ");
+            bytes = 15_000_000;
+            byte[] before = inPlace.state();
+            RespValue refusal = run(words);
+            assertThat(refusal.isError()).as(command).isTrue();
+            assertThat(refusal.errorMessage()).startsWith("OOM");
+            assertThat(inPlace.state()).as(command).isEqualTo(before);
+            bytes = 25_000_000;
+            assertThat(run(words).heapBytes()).as(command).isGreaterThan(5_800_000);
+        }
     }
 
     @Test

@@ -153,7 +153,8 @@ public final class FieldCommands {
 
     /** Counts the memory of the reply before the first change. */
     private static void allocate(Tx tx, Hash hash, List<byte[]> fields) {
-        tx.allocate(fields.stream().mapToLong(hash::length).sum());
+        long bytes = fields.stream().mapToLong(hash::length).sum();
+        tx.allocate(bytes, bytes);
         tx.keepNoRows();
     }
 

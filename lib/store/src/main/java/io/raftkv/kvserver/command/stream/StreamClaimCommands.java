@@ -102,7 +102,7 @@ final class StreamClaimCommands {
             bytes += options.returnsIds ? 0 : stream.length(id);
         }
         tx.step(options.ids.size() * (long) PendingEntries.STEPS_PER_CHANGE + bytes / 1024);
-        tx.allocate(bytes + (long) options.ids.size() * DeliveryLimit.ENTRY_BYTES);
+        tx.allocate(bytes + (long) options.ids.size() * DeliveryLimit.ENTRY_BYTES, bytes);
 
         if (options.lastId.isAfter(group.lastId())) {
             group.moveTo(options.lastId, group.read());

@@ -62,7 +62,7 @@ public final class SortedSet {
     public record Item(byte[] member, double score) {
         /** Counts the memory of this item, after {@link View#keepNoRows}. */
         void allocate(View view) {
-            view.allocate(ITEM_BYTES + member.length);
+            view.allocate(ITEM_BYTES + member.length, member.length);
         }
     }
 
