@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.plain;
 
+import io.raftkv.raft.session.BoundedResults;
 import io.raftkv.kvserver.apply.Sharing;
 import io.raftkv.kvserver.apply.WriteStops;
 import io.raftkv.kvserver.cluster.PeerConnector;
@@ -27,8 +28,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: one event loop.
  */
 abstract class LeaderCall extends RetriedCall {
-    /** Longer than any election or restart. A client that does not want to wait for so long has a time-out of its own. */
-    static final int TIMEOUT_MS = 60_000;
+    /**
+     * Longer than any election or restart, and as long as a session keeps a lost result. A client that does not want to wait for so long has a
+     * time-out of its own.
+     */
+    static final int TIMEOUT_MS = (int) BoundedResults.KEPT_MS;
 
     /** Longer than an election, and than the first pauses of a closed replica. After that, the shard needs an operator. */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(4);
@@ -112,11 +116,11 @@ abstract class LeaderCall extends RetriedCall {
         if (result instanceof RespValue.Error error && canFetchAgain(error)) {
             return new RaftException.OutcomeUnknown(error.message());
         }
-        boolean isStopped = WriteStops.PAUSED.equals(result);
-        if (isStopped) {
-            restartTimeout(); // The owner of the stop decides how long writes wait.
+        boolean waitsForOthers = WriteStops.PAUSED.equals(result) || SessionToken.GROUP_FULL.equals(result);
+        if (waitsForOthers) {
+            restartTimeout(); // The owner of the stop, or of the kept results, decides how long writes wait.
         }
-        isPaused = isStopped || Sharing.PAUSED.equals(result) || SessionToken.GROUP_FULL.equals(result);
+        isPaused = waitsForOthers || Sharing.PAUSED.equals(result);
         return result instanceof RespValue.Error error && ErrorCode.of(error).isSafeToRepeat() && !needsOperator(error)
                 ? new RaftException.Busy(error.message(), 0)
                 : null;

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.shard;
 
+import io.raftkv.kvserver.plain.ShardClient;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.kvserver.apply.CommandEncoder;
@@ -59,6 +60,15 @@ class KeptRepliesTest {
         assertThat(pop(1)).isEqualTo(REPLY);
         replica.apply(0, SessionCommand.close(1));
         assertThat(pop(2)).isEqualTo(REPLY);
+    }
+
+    @Test
+    void aJobIsKeptForAsLongAsItsServerAsksForIt() throws CommandException {
+        replica.apply(0, write(3, 1, "rpush", "jobs", JOB, JOB));
+        pop(1);
+
+        assertThat(replica.apply(ShardClient.TIMEOUT_MS, write(2, 1, "lpop", "jobs"))).isEmpty();
+        assertThat(replica.apply(ShardClient.TIMEOUT_MS, write(1, 1, "lpop", "jobs"))).isEqualTo(REPLY);
     }
 
     @Test

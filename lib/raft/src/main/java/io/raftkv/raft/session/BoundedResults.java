@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface BoundedResults extends StateMachine {
     /** The log time within which a client that has lost a reply must repeat its command. Time without a leader does not count. */
-    long KEPT_MS = 10_000;
+    long KEPT_MS = 60_000;
 
     /** The result of a command that was declined. */
     Object DECLINED = new Object();
