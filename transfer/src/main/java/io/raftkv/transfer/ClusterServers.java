@@ -12,12 +12,14 @@ import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import io.raftkv.transfer.text.FailureText;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the servers of a cluster, and connects to them. */
@@ -25,17 +27,22 @@ public final class ClusterServers implements AutoCloseable {
     /** In place of the number of the shared database. */
     public static final int NONE_SHARED = -1;
 
+    private static final Duration HANDSHAKE_PAUSE = Duration.ofMillis(100);
+
     private final ClientConfig config;
+    private final Duration patience;
     private final RespClient.Options options;
     private final EventLoopGroup loops = SocketIo.newLoops(1, new DefaultThreadFactory("raftkv-backup-loop", true));
 
     public ClusterServers(ClientConfig config) {
-        this(config, ServerLink.OPTIONS.connectTimeoutMs());
+        this(config, 0);
     }
 
-    /** @param connectMs how long to wait for a connection, and then for its TLS handshake */
-    public ClusterServers(ClientConfig config, int connectMs) {
+    /** @param patienceMs for how long a failed TLS handshake is repeated. For a caller that knows that its keys are right */
+    public ClusterServers(ClientConfig config, int patienceMs) {
         this.config = config;
+        this.patience = Duration.ofMillis(patienceMs);
+        int connectMs = Math.max(patienceMs, ServerLink.OPTIONS.connectTimeoutMs());
         this.options = config.access().applyTo(ServerLink.OPTIONS.withConnectTimeoutMs(connectMs));
     }
 
@@ -44,7 +51,17 @@ public final class ClusterServers implements AutoCloseable {
     }
 
     public ServerLink connect(HostPort server) throws IOException {
-        return ServerLink.connect(loops, server, options);
+        Poll poll = new Poll(HANDSHAKE_PAUSE, patience);
+        while (true) {
+            try {
+                return ServerLink.connect(loops, server, options);
+            } catch (IOException e) {
+                // A busy server ends a handshake that has waited for too long.
+                if (!(e.getCause() instanceof SSLException) || !poll.next()) {
+                    throw e;
+                }
+            }
+        }
     }
 
     /** Asks one of the given addresses where the shards are. */
