@@ -1,6 +1,5 @@
 package io.raftkv.kvserver.plain;
 
-import io.raftkv.raft.session.BoundedResults;
 import io.raftkv.kvserver.apply.Sharing;
 import io.raftkv.kvserver.apply.WriteStops;
 import io.raftkv.kvserver.cluster.PeerConnector;
@@ -11,6 +10,7 @@ import io.raftkv.kvserver.shard.SessionToken;
 import io.raftkv.protocol.ErrorCode;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftException;
+import io.raftkv.raft.session.BoundedResults;
 import io.raftkv.raft.session.RetriedCall;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
@@ -129,7 +129,7 @@ abstract class LeaderCall extends RetriedCall {
     /** A long write may take any time, as in Redis. Only a caller with a shorter time-out can do without its result. */
     @Override
     protected final int overtimeMs() {
-        return timeoutMs >= TIMEOUT_MS && link.isHeldUp() ? TIMEOUT_MS : 0;
+        return timeoutMs >= TIMEOUT_MS && !isPaused && link.isHeldUp() ? TIMEOUT_MS : 0;
     }
 
     private boolean canFetchAgain(RespValue error) {

@@ -20,6 +20,7 @@ public final class LongWriteNotices {
     private final ShardTable table;
     private final RespConnection connection;
     private final BitSet shards = new BitSet();
+    private boolean carriesWrites;
 
     public LongWriteNotices(ShardTable table, RespConnection connection) {
         this.table = table;
@@ -34,6 +35,12 @@ public final class LongWriteNotices {
         shards.set(shard);
     }
 
+    /** The sender must not give up on its writes. So from now on, unread output holds back neither their results nor the notices. */
+    public void carryWrites() {
+        carriesWrites = true;
+        connection.willPushResults();
+    }
+
     private void checkLater() {
         connection.eventLoop().schedule(this::check, INTERVAL_MS, TimeUnit.MILLISECONDS);
     }
@@ -42,8 +49,8 @@ public final class LongWriteNotices {
         if (connection.isClosing()) {
             return;
         }
-        // A message behind much unread output would close the connection.
-        boolean mayPush = connection.protocol() == 3 && connection.hasRoomForReplies();
+        // A message behind much unread output would close a connection without writes.
+        boolean mayPush = connection.protocol() == 3 && (carriesWrites || connection.hasRoomForReplies());
         if (mayPush && shards.stream().mapToObj(table::group).anyMatch(group -> group != null && group.isHeldUp())) {
             connection.push(NOTICE);
         }

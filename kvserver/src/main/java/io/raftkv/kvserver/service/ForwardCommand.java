@@ -60,7 +60,7 @@ final class ForwardCommand implements CommandHandler {
             notices.watch(shard);
             ShardWork work = AcrossWork.parse(args, limits);
             if (work.isWrite() && ClientState.of(connection).forwardedCache == null) {
-                connection.willPushResults();
+                notices.carryWrites();
             }
             if (work instanceof ShardWork.Wait wait) {
                 replyLater(shard, wait, reply);

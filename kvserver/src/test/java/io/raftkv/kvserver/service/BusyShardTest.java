@@ -9,6 +9,8 @@ import io.raftkv.kvserver.plain.LeaderLink;
 import io.raftkv.kvserver.plain.OwnReply;
 import io.raftkv.kvserver.plain.ShardClient;
 import io.raftkv.kvserver.plain.ShardWork;
+import io.raftkv.kvserver.shard.SessionToken;
+import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import io.raftkv.testkit.Patience;
@@ -19,6 +21,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -93,10 +97,7 @@ class BusyShardTest {
                 clock.advanceTimeBy(ShardClient.TIMEOUT_MS, TimeUnit.MILLISECONDS);
                 clock.runPendingTasks();
             };
-            LeaderLink.Leader silent = (LeaderLink.Leader) Proxy.newProxyInstance(
-                    getClass().getClassLoader(),
-                    new Class<?>[] {LeaderLink.Leader.class},
-                    (leader, method, args) -> null);
+            LeaderLink.Leader silent = leader(reply -> {});
             ShardClient shard = new ShardClient(server.table, 0, clock.eventLoop(), silent);
             CompletableFuture<RespValue> patient = new CompletableFuture<>();
             CompletableFuture<RespValue> hurried = new CompletableFuture<>();
@@ -115,6 +116,38 @@ class BusyShardTest {
             timeOut.run();
             assertThat(patient).isCompletedWithValueMatching(RespValue::isError);
         }
+    }
+
+    @Test
+    void aWriteWaitsUntilTheSessionsHaveRoom() throws Exception {
+        try (FakeServer server = new FakeServer(1)) {
+            EmbeddedChannel clock = new EmbeddedChannel();
+            clock.freezeTime();
+            AtomicReference<RespValue> answer = new AtomicReference<>(SessionToken.GROUP_FULL);
+            LeaderLink.Leader full = leader(reply -> reply.send(answer.get()));
+            CompletableFuture<RespValue> result = new CompletableFuture<>();
+            ShardWork write = new ShardWork.Write(new SessionToken(1, 1), 1, List.of());
+            new ShardClient(server.table, 0, clock.eventLoop(), full)
+                    .repeat(write, new OwnReply(clock.eventLoop()), result::complete);
+
+            for (RespValue next : List.of(SessionToken.GROUP_FULL, SessionToken.GROUP_FULL, RespValue.ok())) {
+                answer.set(next);
+                clock.advanceTimeBy(ShardClient.TIMEOUT_MS - 1, TimeUnit.MILLISECONDS);
+                clock.runPendingTasks();
+            }
+
+            assertThat(result).isCompletedWithValue(RespValue.ok());
+        }
+    }
+
+    private static LeaderLink.Leader leader(Consumer<Reply> execute) {
+        return (LeaderLink.Leader) Proxy.newProxyInstance(
+                BusyShardTest.class.getClassLoader(),
+                new Class<?>[] {LeaderLink.Leader.class},
+                (leader, method, args) -> {
+                    execute.accept((Reply) args[args.length - 1]);
+                    return null;
+                });
     }
 
     @Test
