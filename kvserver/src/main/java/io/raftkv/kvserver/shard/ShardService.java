@@ -3,6 +3,7 @@ package io.raftkv.kvserver.shard;
 import io.raftkv.kvserver.apply.AcrossEntries;
 import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.kvserver.apply.Footprint;
+import io.raftkv.kvserver.apply.KeptAnswer;
 import io.raftkv.kvserver.apply.Recall;
 import io.raftkv.kvserver.apply.StopEntries;
 import io.raftkv.kvserver.apply.WriteParts;
@@ -425,14 +426,19 @@ public final class ShardService {
                 reply(request, marked(request, value));
             }
         } else if (result instanceof SessionReply sessionReply) {
-            RespValue value = SessionToken.toReply(sessionReply, group.id());
+            Object answer = sessionReply.result() instanceof KeptAnswer kept
+                    ? kept.decodeWithin(memory.bytesUntilClosing())
+                    : sessionReply.result();
+            RespValue value =
+                    answer instanceof RespValue ofWrite ? ofWrite : SessionToken.toReply(sessionReply, group.id());
             if (isTurnedAway(request, value)) {
                 return;
             }
             if (request.task.blocking() != null) {
                 blocked.executed(request.task.blocking(), !value.isNull());
             }
-            request.replyWith(sessionReply.result() instanceof RespValue ? marked(request, value) : value);
+            request.replyWith(
+                    answer instanceof RespValue && answer != KeptAnswer.NO_HEAP ? marked(request, value) : value);
         } else {
             throw new IllegalStateException(
                     "a write of shard " + shard() + " returned " + result + ", which is no reply");

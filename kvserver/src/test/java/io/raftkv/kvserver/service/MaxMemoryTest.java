@@ -5,6 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.shard.FakeGroup;
+import io.raftkv.ledger.Account;
+import io.raftkv.protocol.ErrorCode;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import io.raftkv.testkit.Patience;
@@ -93,6 +95,22 @@ class MaxMemoryTest {
         assertThat(server.call("RKV.ONCE", "n", session, "3", "1", "DEL", "n")).isEqualTo(RespValue.integer(1));
         assertThat(server.call("RKV.ONCE", "n", session, "2", "1", "INCR", "n")).isEqualTo(OOM);
         assertThat(server.call("EXISTS", "n")).isEqualTo(RespValue.integer(0));
+    }
+
+    @Test
+    void aLargeReplyIsRepeatedOnlyWhenTheHeapHasRoom() throws Exception {
+        String session = server.call("RKV.SESSION", "OPEN", "n").asText();
+        String[] once = {"RKV.ONCE", "n", session, "1", "1", "EVAL", "return string.rep('x', 2e6)", "1", "n"};
+        assertThat(server.call(once).asText()).hasSize(2_000_000);
+        server.call("DEL", "n"); // Counts the session.
+
+        Account other = server.memory.results;
+        long bytes = server.memory.bytesUntilClosing() - 3_000_000;
+        other.add(bytes);
+        assertThat(ErrorCode.of(server.call(once))).isEqualTo(ErrorCode.UNKNOWN);
+
+        other.release(bytes);
+        assertThat(server.call(once).asText()).hasSize(2_000_000);
     }
 
     @ParameterizedTest

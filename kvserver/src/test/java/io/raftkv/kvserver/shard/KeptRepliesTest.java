@@ -1,6 +1,5 @@
 package io.raftkv.kvserver.shard;
 
-import io.raftkv.kvserver.plain.ShardClient;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.kvserver.apply.CommandEncoder;
@@ -8,6 +7,7 @@ import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.Queued;
+import io.raftkv.kvserver.plain.ShardClient;
 import io.raftkv.protocol.Feature;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.session.SessionCommand;
@@ -67,8 +67,10 @@ class KeptRepliesTest {
         replica.apply(0, write(3, 1, "rpush", "jobs", JOB, JOB));
         pop(1);
 
-        assertThat(replica.apply(ShardClient.TIMEOUT_MS, write(2, 1, "lpop", "jobs"))).isEmpty();
-        assertThat(replica.apply(ShardClient.TIMEOUT_MS, write(1, 1, "lpop", "jobs"))).isEqualTo(REPLY);
+        assertThat(replica.apply(ShardClient.TIMEOUT_MS, write(2, 1, "lpop", "jobs")))
+                .isEmpty();
+        assertThat(replica.apply(ShardClient.TIMEOUT_MS, write(1, 1, "lpop", "jobs")))
+                .isEqualTo(REPLY);
     }
 
     @Test

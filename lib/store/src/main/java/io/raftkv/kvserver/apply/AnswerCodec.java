@@ -28,6 +28,8 @@ public final class AnswerCodec implements ResultCodec {
     public Bytes encode(Object answer) {
         if (answer instanceof OldReply old) {
             return old.encoded();
+        } else if (answer instanceof KeptAnswer kept) {
+            return kept.encoded();
         } else if (ONE_OK.equals(answer)) {
             return ONE_OK_BYTES;
         }
@@ -47,6 +49,8 @@ public final class AnswerCodec implements ResultCodec {
     public Object decode(Bytes encoded) {
         if (OldReply.isOne(encoded)) {
             return new OldReply(encoded).toReply();
+        } else if (encoded.length() >= KeptAnswer.LEAST_BYTES) {
+            return new KeptAnswer(encoded);
         }
         return encoded.equals(OK) ? RespValue.ok() : PackedItems.decode(encoded.toArray());
     }
