@@ -67,7 +67,7 @@ public enum Feature {
     REPLY_LIMITS(6, "A pipeline ends by the size of the parts that its reads return, not by that of the whole values."),
     KEPT_RESULTS(
             6,
-            "Large results count against `maxWriteBytes`, and let later writes wait. Sessions keep each result for 60 s at least. Long scripts are compiled as long writes. Sessions keep all digits of `INCREX`."),
+            "Large results count against `maxWriteBytes`, and let later writes wait. Errors of streams quote at most 64 KiB of an argument. Sessions keep each result for 60 s at least. Long scripts are compiled as long writes. Sessions keep all digits of `INCREX`."),
     FIELD_COUNT_ERRORS(6, "`HGETEX` and `HSETEX` without fields have the errors of Redis."),
     ORDERED_LIMITS(6, "All servers keep the same one of two simultaneous changes of a limit such as `maxmemory`."),
     COMMIT_PEAKS(6, "Other writes leave the memory that a transaction across shards needs during its commit.");

@@ -361,6 +361,10 @@ public sealed interface RespValue {
             return RespConstants.OBJECT_BYTES + (long) v.bytes().length;
         } else if (this instanceof Verbatim v) {
             return RespConstants.OBJECT_BYTES + 2L * v.text().length();
+        } else if (this instanceof Simple v) {
+            return RespConstants.OBJECT_BYTES + 2L * v.text().length();
+        } else if (this instanceof Error v) {
+            return RespConstants.OBJECT_BYTES + 2L * v.message().length();
         }
         List<RespValue> items = PackedItems.itemsOf(this);
         if (items instanceof PackedItems packed) {

@@ -415,7 +415,7 @@ sealed class Execution permits EarlyExecution, PartExecution {
             RespValue reply = execute(call);
             replies.add(reply);
             meter.step(1);
-            long bytes = reply == RespValue.ok() ? Long.BYTES : REPLY_COPIES * ReplySize.of(reply);
+            long bytes = reply == RespValue.ok() ? Long.BYTES : REPLY_COPIES * sizeOf(reply);
             meter.hold(bytes);
             replyBytes += bytes / REPLY_COPIES;
             if (replyBytes > maxReplyBytes) {
@@ -455,10 +455,15 @@ sealed class Execution permits EarlyExecution, PartExecution {
                 break;
             }
             replies.add(reply);
-            replyBytes += ReplySize.of(reply);
+            replyBytes += sizeOf(reply);
             log.place++;
         }
         return RespValue.array(replies);
+    }
+
+    /** Only the encoded size has the text of an error or a status. */
+    private long sizeOf(RespValue reply) {
+        return Math.max(ReplySize.of(reply), Feature.KEPT_RESULTS.isIn(level) ? ReplySize.encoded(reply) : 0);
     }
 
     /** Returns an upper limit for the reply to a read, before it is executed. The reply to a write is not known. */

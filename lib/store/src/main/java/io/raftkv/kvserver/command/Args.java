@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: one at a time.
  */
 public final class Args {
+    private static final int MAX_QUOTED_BYTES = 64 << 10;
 
     private static final Key[] NO_KEYS = {};
     private static final int SMALL_REPLY_BYTES = 64 * 1024;
@@ -196,6 +197,12 @@ public final class Args {
         key = known;
         keyIndex = index;
         return this;
+    }
+
+    /** Returns an argument for the text of an error. A huge one is cut, because no request reserves the copies of that text. */
+    public String quote(byte[] arg) {
+        int length = has(Feature.KEPT_RESULTS) ? Math.min(arg.length, MAX_QUOTED_BYTES) : arg.length;
+        return new String(arg, 0, length, StandardCharsets.UTF_8);
     }
 
     /** Returns an option in upper case. An argument that is too long to be an option is cut. */

@@ -18,8 +18,11 @@ public final class Meter {
     /** Further encoded copies of a result: one for the session on disk, and one for the server of the client. */
     private static final int LATER_COPIES = 2;
 
-    /** So much of one later copy does not count. Otherwise no write could take the largest value from a small, full server. */
-    private static final long UNCOUNTED_BYTES = 8 << 20;
+    /**
+     * The largest default value, with its name. So much of the later copies does not count, and nothing for a result up to this size. Otherwise no
+     * write could take that value from a small, full server.
+     */
+    private static final long UNCOUNTED_BYTES = (8 << 20) + (128 << 10);
 
     /** Larger numbers count as this one, so that no sum overflows. */
     private static final long MAX = 1L << 60;
@@ -136,7 +139,7 @@ public final class Meter {
 
     /** These bytes must fit too, but only some servers take them, after the write. */
     private static long laterBytes(long encodedBytes) {
-        return LATER_COPIES * encodedBytes - Math.min(encodedBytes, UNCOUNTED_BYTES);
+        return encodedBytes <= UNCOUNTED_BYTES ? 0 : LATER_COPIES * encodedBytes - UNCOUNTED_BYTES;
     }
 
     /** States that the write is one command, which returns what it copies before its first change. */
@@ -175,7 +178,7 @@ public final class Meter {
     /** Called before each change. A command that cannot be undone must have room to store all that it has copied. */
     void change(long bytes) {
         check(newPages == null ? Math.max(bytes, copied) : bytes);
-        if (expectsResult && newPages == null && !hasChanged && peak > largeBytes) {
+        if (expectsResult && newPages == null && !hasChanged) {
             check(content + laterBytes(content));
         }
         hasChanged = true;

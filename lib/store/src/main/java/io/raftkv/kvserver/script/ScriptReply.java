@@ -8,6 +8,7 @@ import io.raftkv.resp.RespValue;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,15 +31,17 @@ final class ScriptReply {
 
     private final LuaRun run;
     private final int protocol;
+    private final Function<LuaString, String> decoder;
     private long bytes;
 
-    private ScriptReply(LuaRun run, int protocol) {
+    private ScriptReply(LuaRun run, int protocol, Function<LuaString, String> decoder) {
         this.run = run;
         this.protocol = protocol;
+        this.decoder = decoder;
     }
 
-    static RespValue of(LuaRun run, @Nullable Object value, int protocol) {
-        return new ScriptReply(run, protocol).of(value, 0);
+    static RespValue of(LuaRun run, @Nullable Object value, int protocol, Function<LuaString, String> decoder) {
+        return new ScriptReply(run, protocol, decoder).of(value, 0);
     }
 
     private RespValue of(@Nullable Object value, int depth) {
@@ -62,7 +65,7 @@ final class ScriptReply {
 
     private String text(LuaString string) {
         count(string.length(), (long) string.length() * BYTES_PER_TEXT_BYTE);
-        return string.toString();
+        return decoder.apply(string);
     }
 
     /** Counts the first number in a run with a fixed limit, and the second one in a run that counts live bytes. */

@@ -39,6 +39,9 @@ public final class ScriptRun {
     /** The least part of its live values that a script may allocate before they are counted again. */
     private static final int LEAST_GROWTH = 16;
 
+    /** A byte that is no valid UTF-8 takes two bytes in a string, and three in each of up to four encoded copies. */
+    private static final long BYTES_PER_TEXT_BYTE = 14;
+
     private final @Nullable ScriptHost host;
     private final @Nullable Meter meter;
     private final Map<String, Library.Function> functions = new LinkedHashMap<>();
@@ -170,14 +173,7 @@ public final class ScriptRun {
 
     private RespValue reply(LuaRun run, String name, Body body) {
         try {
-            @Nullable Object[] results = body.run();
-            if (host != null && run.hasUsedChance()) {
-                host.usedChance();
-            }
-            return ScriptReply.of(run, results.length == 0 ? null : results[0], protocol);
-        } catch (LuaError e) {
-            String place = e.line() < 0 ? "" : ", on " + e.source() + ":" + e.line() + ".";
-            return RespValue.error(message(e) + " script: " + name + place);
+            return result(run, name, body);
         } catch (LuaLimitExceeded e) {
             if (meter == null) {
                 return RespValue.error("ERR " + e.getMessage() + "; what it has written before stays. script: " + name);
@@ -193,6 +189,27 @@ public final class ScriptRun {
         }
     }
 
+    private RespValue result(LuaRun run, String name, Body body) {
+        try {
+            @Nullable Object[] results = body.run();
+            if (host != null && run.hasUsedChance()) {
+                host.usedChance();
+            }
+            return ScriptReply.of(run, results.length == 0 ? null : results[0], protocol, this::text);
+        } catch (LuaError e) {
+            String place = e.line() < 0 ? "" : ", on " + e.source() + ":" + e.line() + ".";
+            return RespValue.error(message(e) + " script: " + name + place);
+        }
+    }
+
+    /** Decodes a line of the reply. Its memory counts until the write ends. */
+    private String text(LuaString line) {
+        if (meter != null && host != null && Feature.KEPT_RESULTS.isIn(host.level())) {
+            meter.hold(BYTES_PER_TEXT_BYTE * line.length());
+        }
+        return line.toString();
+    }
+
     private LimitException stop(Meter ofWrite, LuaRun run, LimitException limit) {
         wasStopped = true;
         ofWrite.stopAfter((run.steps() - commandSteps) / STEPS_PER_COMMAND_STEP);
@@ -200,9 +217,11 @@ public final class ScriptRun {
     }
 
     /** Returns the message of an error with its code. Commands raise tables with the field {@code err}. */
-    private static String message(LuaError error) {
+    private String message(LuaError error) {
         if (error.value() instanceof LuaTable table) {
-            return table.get(LuaString.of("err")) instanceof LuaString text ? text.toString() : "ERR unknown error";
+            return table.get(LuaString.of("err")) instanceof LuaString line ? text(line) : "ERR unknown error";
+        } else if (error.value() instanceof LuaString line) {
+            return "ERR " + text(line);
         }
         return "ERR " + (error.value() == null ? "nil" : error.getMessage());
     }

@@ -22,6 +22,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Applies each write on two replicas. One of them repeats long writes, as a shard does that moves to another thread. */
 @Tag("full")
@@ -181,7 +183,7 @@ class WholeWritesTest {
         assertThat(eval(script.replace("20e6", "15e6"))).isInstanceOf(RespValue.Bulk.class);
     }
 
-    /** Each reply has 6 MB. The first limit has room for two copies of it. */
+    /** Each reply has 9 MB. The first limit has room for two copies of it. */
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
@@ -205,21 +207,59 @@ class WholeWritesTest {
                 IntStream.rangeClosed(1, 30).mapToObj(Integer::toString).toList();
         for (String number : numbers) {
             run(fill.replace("N", number)
-                    .replace("V", number + "x".repeat(200_000))
+                    .replace("V", number + "x".repeat(300_000))
                     .split(" "));
         }
 
         for (String command : commands.split("; ")) {
             String[] words = command.replace("ALL", String.join(" ", numbers)).split(" ");
-            bytes = 15_000_000;
+            bytes = 22_000_000;
             byte[] before = inPlace.state();
             RespValue refusal = run(words);
             assertThat(refusal.isError()).as(command).isTrue();
             assertThat(refusal.errorMessage()).startsWith("OOM");
             assertThat(inPlace.state()).as(command).isEqualTo(before);
-            bytes = 25_000_000;
-            assertThat(run(words).heapBytes()).as(command).isGreaterThan(5_800_000);
+            bytes = 30_000_000;
+            assertThat(run(words).heapBytes()).as(command).isGreaterThan(8_700_000);
         }
+    }
+
+    @Test
+    void theLargestJobNeedsOnlyTwoCopies() throws Exception {
+        level = Feature.KEPT_RESULTS.level();
+        String job = "x".repeat(LIMITS.maxValueBytes());
+        run("rpush", "k", job);
+        run("xadd", "s", "1", "f", job);
+        run("xgroup", "create", "s", "g", "0");
+        bytes = 17 << 20;
+
+        for (String take : List.of("blpop k 0", "xreadgroup group g a streams s >", "xautoclaim s g b 0 0")) {
+            assertThat(run(take.split(" ")).heapBytes()).as(take).isGreaterThan(job.length());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"error(s)", "error({err = s})", "return {err = s}", "return {{ok = s}}"})
+    void theTextInTheResultOfAScriptCounts(String end) throws Exception {
+        level = Feature.KEPT_RESULTS.level();
+        Queued script = command("eval", "redis.call('incr', 'n') local s = string.rep('\\255', 2e5) " + end, "0");
+        List<Queued> many = Collections.nCopies(40, script);
+        run("set", "n", "0");
+
+        assertUndone(() -> apply(CommandEncoder.transaction(level, List.of(), many, LIMITS)), "OOM");
+        assertThat(apply(CommandEncoder.pipelineOnce(level, false, many, LIMITS, 1, 1))
+                        .asList()
+                        .size())
+                .isBetween(1, many.size() - 1);
+    }
+
+    @Test
+    void anErrorQuotesOnlyTheStartOfAHugeArgument() throws Exception {
+        String[] words = {"xpending", "s", "g".repeat(1 << 20)};
+        assertThat(run(words).errorMessage().length()).isGreaterThan(1 << 20);
+
+        level = Feature.KEPT_RESULTS.level();
+        assertThat(run(words).errorMessage().length()).isLessThan(1 << 17);
     }
 
     @Test

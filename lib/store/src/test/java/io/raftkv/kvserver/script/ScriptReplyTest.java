@@ -25,7 +25,7 @@ class ScriptReplyTest {
 
     private static RespValue reply(String script, LongConsumer memory) {
         LuaRun run = new LuaRun(RedisLibrary.forScripts(FeatureLevel.NEWEST), 1_000_000_000, memory, null);
-        return ScriptReply.of(run, run.call(LuaScript.compile(script.getBytes(UTF_8), "@s"))[0], 3);
+        return ScriptReply.of(run, run.call(LuaScript.compile(script.getBytes(UTF_8), "@s"))[0], 3, Object::toString);
     }
 
     private static String repeated(String value, int times) {

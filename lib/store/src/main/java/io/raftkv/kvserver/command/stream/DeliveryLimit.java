@@ -26,6 +26,9 @@ final class DeliveryLimit {
 
     private final View view;
     private final boolean isWhole;
+    /** Whether the meter of the write counts the encoded reply itself. */
+    private final boolean metersCopies;
+
     private final long maxBytes;
     private int entries;
     private long bytes;
@@ -34,13 +37,14 @@ final class DeliveryLimit {
     DeliveryLimit(View view, Args args) {
         this.view = view;
         isWhole = args.isWhole();
+        metersCopies = args.has(Feature.KEPT_RESULTS);
         maxBytes = isWhole ? args.maxBytes(0) / PART : MAX_BYTES;
     }
 
     /** Counts an entry. Returns false if the reply must end before this entry. The first one always fits. */
     boolean allows(long length) {
         long more = isWhole ? ENTRY_BYTES + 2 * length : length; // The reply exists as objects, and encoded.
-        view.allocate(more);
+        view.allocate(metersCopies ? more - length : more, length);
         isReached |=
                 entries > 0 && !view.isGuarded() && (!isWhole && entries == MAX_ENTRIES || bytes + more > maxBytes);
         if (isReached) {

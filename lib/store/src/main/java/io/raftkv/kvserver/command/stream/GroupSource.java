@@ -22,7 +22,8 @@ record GroupSource(StreamEntries stream, StreamGroup group, StreamId after) {
         StreamGroup group = stream == null ? null : StreamGroup.of(stream, name);
         byte[] id = request.id(i);
         if (stream == null || group == null) {
-            throw new CommandException(StreamGroup.missing(request.name(i), name) + " in XREADGROUP with GROUP option");
+            throw new CommandException(
+                    StreamGroup.missing(request.args(), request.name(i), name) + " in XREADGROUP with GROUP option");
         } else if (Args.is(id, "$") || Args.is(id, "+") && request.args().has(Feature.REDIS_8)) {
             throw new CommandException(
                     "ERR The " + (char) id[0] + " ID is meaningless in the context of XREADGROUP: you want to read"

@@ -9,7 +9,6 @@ import io.raftkv.kvserver.command.stream.PendingEntries.Pending;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -162,8 +161,7 @@ final class StreamAckCommands {
                     }
                     deliveries = old -> count;
                 } else {
-                    throw new CommandException(
-                            "ERR Unrecognized XNACK option '" + new String(args.get(at), StandardCharsets.UTF_8) + "'");
+                    throw new CommandException("ERR Unrecognized XNACK option '" + args.quote(args.get(at)) + "'");
                 }
             }
             if (ids == null) {

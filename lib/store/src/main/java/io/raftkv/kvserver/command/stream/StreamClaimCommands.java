@@ -10,7 +10,6 @@ import io.raftkv.kvserver.command.stream.StreamGroup.Consumer;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -69,8 +68,7 @@ final class StreamClaimCommands {
                 } else if (args.is(at, "LASTID") && hasValue) {
                     lastId = StreamId.parse(args.get(++at), 0);
                 } else {
-                    throw new CommandException("ERR Unrecognized XCLAIM option '"
-                            + new String(args.get(at), StandardCharsets.UTF_8) + "'");
+                    throw new CommandException("ERR Unrecognized XCLAIM option '" + args.quote(args.get(at)) + "'");
                 }
             }
             if (deliveredMs < 0 || deliveredMs > nowMs) {
@@ -92,7 +90,7 @@ final class StreamClaimCommands {
         StreamEntries stream = StreamEntries.edit(tx, args.key(1));
         StreamGroup group = stream == null ? null : StreamGroup.of(stream, args.get(2));
         if (stream == null || group == null) {
-            throw new CommandException(StreamGroup.missing(args.get(1), args.get(2)));
+            throw new CommandException(StreamGroup.missing(args, args.get(1), args.get(2)));
         }
         long minIdleMs = Decimal.parse(args.get(4), "ERR Invalid min-idle-time argument for XCLAIM");
         ClaimOptions options = new ClaimOptions(args, tx.timeMs());
@@ -187,7 +185,7 @@ final class StreamClaimCommands {
         StreamEntries stream = StreamEntries.edit(tx, args.key(1));
         StreamGroup group = stream == null ? null : StreamGroup.of(stream, args.get(2));
         if (stream == null || group == null) {
-            throw new CommandException(StreamGroup.missing(args.get(1), args.get(2)));
+            throw new CommandException(StreamGroup.missing(args, args.get(1), args.get(2)));
         }
         byte[] name = StreamGroup.checkName(args.get(3));
 

@@ -4,7 +4,6 @@ import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.engine.Rows;
 import io.raftkv.resp.RespValue;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -99,7 +98,7 @@ final class StreamGroup {
     static StreamGroup named(@Nullable StreamEntries stream, Args args) throws CommandException {
         StreamGroup group = stream == null ? null : of(stream, args.get(2));
         if (group == null) {
-            throw new CommandException(missing(args.get(1), args.get(2)));
+            throw new CommandException(missing(args, args.get(1), args.get(2)));
         }
         return group;
     }
@@ -114,9 +113,8 @@ final class StreamGroup {
     }
 
     /** Returns the error text if there is no such key or group. */
-    static String missing(byte[] key, byte[] group) {
-        return "NOGROUP No such key '" + new String(key, StandardCharsets.UTF_8) + "' or consumer group '"
-                + new String(group, StandardCharsets.UTF_8) + "'";
+    static String missing(Args args, byte[] key, byte[] group) {
+        return "NOGROUP No such key '" + args.quote(key) + "' or consumer group '" + args.quote(group) + "'";
     }
 
     private static StreamGroup read(Rows rows, byte[] name, byte[] row) {

@@ -13,7 +13,6 @@ import io.raftkv.kvserver.engine.View;
 import io.raftkv.protocol.Feature;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.RespValue;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -108,14 +107,14 @@ final class StreamGroupCommands {
     /** Returns the error of XGROUP and XINFO if there is no such group. */
     static CommandException noGroup(Args args, int key, int group) {
         return new CommandException("NOGROUP No such consumer group '"
-                + new String(args.get(group), StandardCharsets.UTF_8) + "' for key name '"
-                + new String(args.get(key), StandardCharsets.UTF_8) + "'");
+                + args.quote(args.get(group)) + "' for key name '"
+                + args.quote(args.get(key)) + "'");
     }
 
     /** Returns the error of a subcommand with wrong options. */
     static CommandException wrongSubcommand(Args args, String command) {
         return new CommandException("ERR unknown subcommand or wrong number of arguments for '"
-                + new String(args.get(1), StandardCharsets.UTF_8) + "'. Try " + command + " HELP.");
+                + args.quote(args.get(1)) + "'. Try " + command + " HELP.");
     }
 
     private static RespValue create(Tx tx, Args args, @Nullable StreamEntries old, boolean mayCreateStream, long read)
