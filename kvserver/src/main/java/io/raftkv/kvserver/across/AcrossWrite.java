@@ -17,8 +17,6 @@ import io.raftkv.protocol.WrongShard;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -128,8 +126,8 @@ final class AcrossWrite {
         private final ShardClient.Turn turn;
 
         private final Terms terms;
-        /** By shard. */
-        private final Map<Integer, RespValue> replies = new TreeMap<>();
+        private final PartReplies replies = new PartReplies(
+                errand.shards.results(), errand.reply.connection().maxReplyBytes());
         /** The shards that have a lock, or may have one. */
         private final List<Integer> locked = new ArrayList<>();
 
@@ -186,7 +184,7 @@ final class AcrossWrite {
                 locked.add(share.shard());
             }
             if (value instanceof RespValue.Array) {
-                replies.put(share.shard(), value);
+                keep(share, value);
             } else if (failure == null || !isRefused) {
                 failure = isUncertain(value)
                         ? RespValue.error("TRYAGAIN the command was not executed, because shard " + share.shard()
@@ -195,6 +193,16 @@ final class AcrossWrite {
             }
             if (++ended == sent) {
                 lockNext();
+            }
+        }
+
+        private void keep(Share share, RespValue value) {
+            if (failure == null) {
+                replies.add(share.shard(), value);
+                failure = replies.refusal();
+            }
+            if (failure != null) {
+                replies.release(); // The other replies need the room to arrive.
             }
         }
 
@@ -214,16 +222,17 @@ final class AcrossWrite {
 
         private void decided(RespValue value) {
             if (value instanceof RespValue.Array) {
-                replies.put(terms.home(), value);
+                replies.add(terms.home(), value);
                 // The reply waits for all shards. So each later command finds the changes, also one that takes no
                 // notice of locks.
-                errand.outcomes.commit(terms, errand.shards, errand.reply, () -> result.accept(plan.merge(replies)));
+                errand.outcomes.commit(terms, errand.shards, errand.reply, () -> result.accept(replies.merge(plan)));
             } else if (value.isNull()
                     || errand.learns(value)
                     || value.equals(AcrossEntries.FENCED)
                     || ScriptDigests.isMissing(value)) {
                 abort(value);
             } else {
+                replies.release();
                 if (!terms.others().isEmpty()) {
                     errand.outcomes.settle(terms); // Only the log of the home shows whether a copy was executed.
                 }
@@ -232,6 +241,7 @@ final class AcrossWrite {
         }
 
         private void abort(RespValue why) {
+            replies.release();
             Runnable then;
             if (WrongShard.parse(why) != null) {
                 then = () -> errand.follow(AcrossWrite.this::start, result);

@@ -7,6 +7,7 @@ import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.pubsub.PlainCache;
+import io.raftkv.ledger.Account;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
 import java.util.HashMap;
@@ -29,6 +30,7 @@ public final class DatabaseShards {
 
     private final ShardTable table;
     private final EventLoop loop;
+    private final Account results;
     private final IntFunction<ShardClient> access;
     private final Map<Integer, ShardClient> clients = new HashMap<>();
 
@@ -37,13 +39,20 @@ public final class DatabaseShards {
         Map<HostPort, LeaderConnection> common = new HashMap<>();
         this.table = table;
         this.loop = loop;
+        this.results = leader.results();
         this.access = shard -> new ShardClient(new LeaderLink(table, shard, loop, leader, common, null), loop);
     }
 
-    private DatabaseShards(ShardTable table, EventLoop loop, IntFunction<ShardClient> access) {
+    private DatabaseShards(ShardTable table, EventLoop loop, Account results, IntFunction<ShardClient> access) {
         this.table = table;
         this.loop = loop;
+        this.results = results;
         this.access = access;
+    }
+
+    /** Returns the account for the results that leaders send. */
+    public Account results() {
+        return results;
     }
 
     /**
@@ -52,7 +61,7 @@ public final class DatabaseShards {
      */
     public DatabaseShards forCache(PlainCache cache) {
         DatabaseShards own =
-                new DatabaseShards(table, loop, shard -> client(shard).forCache(cache));
+                new DatabaseShards(table, loop, results, shard -> client(shard).forCache(cache));
         if (cache.options().isBroadcast()) {
             own.keepConnected(cache);
         }

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Many clients read long lists in transactions and scripts, through all servers and both ports. These results pass the log. */
 @Tag("full")
@@ -139,6 +140,34 @@ class LargeResultsIT {
             cluster.awaitShards();
             cluster.assertNeverOutOfMemory();
             assertThat(replies).hasPositiveValue();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"memory", "rocksdb"})
+    void theResultsOfManyShardsEndNoServer(String engine, @TempDir Path folder) throws Exception {
+        int keys = 16;
+        try (Cluster cluster =
+                new Cluster(new Setup(256, 256, engine, "noeviction", 8, "spread", 2, "", false), folder)) {
+            cluster.start();
+            try (Connection client = new Connection(cluster.group().get(0))) {
+                client.require("RKV.ACROSS");
+                for (int key = 0; key < keys; key++) {
+                    client.require("SET", "key" + key, Writers.value(1_000_000));
+                }
+                for (int reads : List.of(1, 6, 9)) {
+                    client.require("MULTI");
+                    for (int i = 0; i < reads * keys; i++) {
+                        client.require("GETEX", "key" + i % keys, "EX", 9_999);
+                    }
+                    RespValue reply = client.call("EXEC");
+                    assertThat(reply.isError())
+                            .as("refusal of %d MB", reads * keys)
+                            .isEqualTo(reads > 1);
+                }
+            }
+            cluster.awaitShards();
+            cluster.assertNeverOutOfMemory();
         }
     }
 
