@@ -83,6 +83,11 @@ final class InlineSync implements BoundedResults, DurableState {
     }
 
     @Override
+    public boolean boundsResults() {
+        return state.boundsResults();
+    }
+
+    @Override
     public Object applyWithin(EntryInfo entry, Bytes command, long maxBytes) {
         return state.applyWithin(entry, command, maxBytes);
     }

@@ -35,9 +35,6 @@ public final class LongWriteThread implements LongWork {
     /** A result itself, and its copy on the way into a page. */
     private static final int COPIES_ON_DISK = 2;
 
-    /** The record of a session, and its page. */
-    private static final int COPIES_OF_COMMIT = 2;
-
     /** A shard whose commit copies more results keeps its turn until then. */
     private static final int SMALL_COMMIT_BYTES = 1 << 20;
 
@@ -157,23 +154,17 @@ public final class LongWriteThread implements LongWork {
     /**
      * Returns the result of a command in the form that may outlive its long write; null if the command has none.
      *
-     * @param checksRoom whether a session keeps the result, and the allowance has counted its copies. This server may have less room than the leader
-     * @throws io.raftkv.kvserver.engine.NoRoomException if these copies do not fit
+     * @param isCopied whether the next commit copies the whole result into one page
      */
-    public @Nullable RespValue keep(@Nullable RespValue result, boolean checksRoom) {
+    public @Nullable RespValue keep(@Nullable RespValue result, boolean isCopied) {
         if (!hasMemory) {
             return result;
         }
         hasMemory = false;
         RespValue packed = result == null ? null : PackedItems.pack(result);
         long bytes = packed == null ? 0 : packed.heapBytes();
-        boolean isOnDisk = engine.get() == null;
-        if (checksRoom && packed != null) {
-            int copies = (PackedItems.isPacked(packed) ? 1 : 2) + (isOnDisk ? COPIES_OF_COMMIT : 0);
-            room.get().countLongWrite(copies * bytes);
-        }
-        batchResultBytes += isOnDisk ? bytes : 0;
-        room.get().countResults(isOnDisk ? batchResultBytes + COPIES_ON_DISK * bytes : bytes);
+        batchResultBytes += isCopied ? bytes : 0;
+        room.get().countResults(isCopied ? batchResultBytes + COPIES_ON_DISK * bytes : bytes);
         room.get().endLongWrite();
         if (batchResultBytes < SMALL_COMMIT_BYTES) {
             releaseTurn();

@@ -256,7 +256,7 @@ public final class ShardStateMachine implements BoundedResults {
 
     @Override
     public Object apply(EntryInfo entry, Bytes command) {
-        return execute(entry, command, Long.MAX_VALUE, false);
+        return applyWithin(entry, command, Long.MAX_VALUE);
     }
 
     /** The level of a command alone does not decide: a refusal, for example, always has the first level. */
@@ -266,11 +266,12 @@ public final class ShardStateMachine implements BoundedResults {
     }
 
     @Override
-    public Object applyWithin(EntryInfo entry, Bytes command, long maxBytes) {
-        return execute(entry, command, maxBytes, true);
+    public boolean boundsResults() {
+        return Feature.KEPT_RESULTS.isIn(featureLevel());
     }
 
-    private Object execute(EntryInfo entry, Bytes command, long maxBytes, boolean isResultKept) {
+    @Override
+    public Object applyWithin(EntryInfo entry, Bytes command, long maxBytes) {
         if (stored != null) {
             stored.beginCommand();
         }
@@ -288,7 +289,7 @@ public final class ShardStateMachine implements BoundedResults {
             }
             RespValue result = log.applyWithin(entry, command, maxBytes, engine);
             memory.countCommits(log);
-            RespValue kept = longWrites == null ? result : longWrites.keep(result, isResultKept);
+            RespValue kept = longWrites == null ? result : longWrites.keep(result, isOnDisk() && !boundsResults());
             return kept == null ? DECLINED : kept;
         } catch (NoRoomException e) {
             willDropData();

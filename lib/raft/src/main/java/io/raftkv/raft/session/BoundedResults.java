@@ -26,6 +26,12 @@ public interface BoundedResults extends StateMachine {
     boolean boundsResultOf(Bytes command);
 
     /**
+     * Returns whether this interface is in effect for the present state. A {@link io.raftkv.raft.DurableState} then gets large results in short
+     * records, which a release without this interface cannot read.
+     */
+    boolean boundsResults();
+
+    /**
      * Like {@link #apply}, if the encoded result has at most about {@code maxBytes}. Otherwise changes nothing, and returns {@link #DECLINED}.
      *
      * @param maxBytes {@code Long.MAX_VALUE} while the sessions have room

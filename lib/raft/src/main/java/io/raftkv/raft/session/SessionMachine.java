@@ -170,7 +170,8 @@ public final class SessionMachine implements StateMachine {
         public void commit(Map<Bytes, Bytes> changed) throws IOException {
             Map<Bytes, Bytes> records = new HashMap<>(changed);
             if (hasSessions) {
-                SessionRecords.putChanges(table, records);
+                boolean inPieces = inner instanceof BoundedResults bounded && bounded.boundsResults();
+                SessionRecords.putChanges(table, records, inPieces);
             }
             state.commit(records);
         }

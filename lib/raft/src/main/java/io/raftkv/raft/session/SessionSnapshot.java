@@ -35,7 +35,7 @@ final class SessionSnapshot {
     /** No log entry is larger, so a larger length shows that the data is something else. */
     private static final int MAX_RESULT_BYTES = 1 << 30;
     /** A large result is not copied whole. */
-    private static final int PIECE_BYTES = 64 << 10;
+    static final int PIECE_BYTES = 64 << 10;
 
     private final SessionLimits limits;
     private final long lastId;
@@ -69,7 +69,16 @@ final class SessionSnapshot {
         out.writeLong(limits.maxTotalBytes());
     }
 
+    /** Takes the bytes of results, in their place within the other output. */
+    interface Slices {
+        void add(Bytes slice) throws IOException;
+    }
+
     static void write(SessionRecord session, DataOutputStream out) throws IOException {
+        write(session, out, slice -> out.write(slice.toArray()));
+    }
+
+    static void write(SessionRecord session, DataOutputStream out, Slices slices) throws IOException {
         out.writeLong(session.id);
         out.writeLong(session.lastTimeMs);
         out.writeLong(session.ackedBelow);
@@ -82,13 +91,13 @@ final class SessionSnapshot {
             if (result != null) {
                 left--;
                 out.writeLong(sequence);
-                write(result, out);
+                write(result, out, slices);
             }
         }
     }
 
     @SuppressWarnings("ReferenceEquality")
-    private static void write(Bytes result, DataOutputStream out) throws IOException {
+    private static void write(Bytes result, DataOutputStream out, Slices slices) throws IOException {
         if (result == SessionRecord.NULL_RESULT) {
             out.writeInt(NULL_LENGTH);
         } else if (result == SessionRecord.DROPPED_RESULT) {
@@ -96,8 +105,7 @@ final class SessionSnapshot {
         } else {
             out.writeInt(result.length());
             for (int at = 0; at < result.length(); at += PIECE_BYTES) {
-                out.write(result.slice(at, Math.min(result.length(), at + PIECE_BYTES))
-                        .toArray());
+                slices.add(result.slice(at, Math.min(result.length(), at + PIECE_BYTES)));
             }
         }
     }

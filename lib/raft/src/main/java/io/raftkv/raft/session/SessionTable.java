@@ -36,6 +36,9 @@ final class SessionTable {
     /** The sessions that have changed since the last {@link #takeChanges}; null if nobody asks. */
     private @Nullable SortedSet<Long> changes;
 
+    /** The sessions that are stored in several pieces, with the number of these. */
+    private final Map<Long, Integer> pieces = new HashMap<>();
+
     private int generation;
     private boolean isFrozen;
 
@@ -126,6 +129,12 @@ final class SessionTable {
         SortedSet<Long> taken = changes == null ? new TreeSet<>() : changes;
         changes = new TreeSet<>();
         return taken;
+    }
+
+    /** Notes in how many pieces a session is stored from now on. Returns the number until now, at least 1. */
+    int replacePieces(long id, int count) {
+        Integer before = count > 1 ? pieces.put(id, count) : pieces.remove(id);
+        return before == null ? 1 : before;
     }
 
     private void changed(long id) {

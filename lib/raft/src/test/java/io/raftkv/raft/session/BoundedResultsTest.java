@@ -37,6 +37,11 @@ class BoundedResultsTest {
         }
 
         @Override
+        public boolean boundsResults() {
+            return isBounded;
+        }
+
+        @Override
         public Object applyWithin(EntryInfo entry, Bytes command, long maxBytes) {
             return Long.parseLong(command.toUtf8()) > maxBytes ? DECLINED : apply(entry, command);
         }

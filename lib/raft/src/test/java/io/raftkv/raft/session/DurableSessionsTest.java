@@ -22,9 +22,10 @@ class DurableSessionsTest {
     private static final Bytes POSITION = Bytes.utf8("position");
 
     private final Map<Bytes, Bytes> disk = new HashMap<>();
+    private boolean isBounded;
 
     /** Stores only the records. */
-    private final class Recording implements StateMachine, DurableState {
+    private final class Recording implements BoundedResults, DurableState {
         private final RecordingMachine machine = new RecordingMachine();
 
         @Override
@@ -35,6 +36,21 @@ class DurableSessionsTest {
         @Override
         public @Nullable Object apply(EntryInfo entry, Bytes command) {
             return Bytes.wrap(new byte[command.length() % 100]);
+        }
+
+        @Override
+        public boolean boundsResults() {
+            return isBounded;
+        }
+
+        @Override
+        public boolean boundsResultOf(Bytes command) {
+            return command.length() >= 1_000;
+        }
+
+        @Override
+        public Object applyWithin(EntryInfo entry, Bytes command, long maxBytes) {
+            return command;
         }
 
         @Override
@@ -117,6 +133,35 @@ class DurableSessionsTest {
             }
         }
         assertThat(live.sessions()).isPositive();
+    }
+
+    @Test
+    void piecesReplaceALargeRecordAndLeaveWithTheirResult() throws IOException {
+        Random random = new Random(1);
+        SessionMachine live = machine();
+        for (int index = 1; index <= 100; index++) {
+            isBounded = index > 10;
+            byte[] result = new byte[random.nextInt(4) * SessionSnapshot.PIECE_BYTES + random.nextInt(3) * 30_000];
+            random.nextBytes(result);
+            long ackedBelow = Math.max(1, index - random.nextInt(3));
+            live.apply(
+                    new EntryInfo(index, 1, 1),
+                    SessionCommand.openingCommand(7, index, ackedBelow, Bytes.wrap(result)));
+            commit(live, index);
+
+            if (isBounded) {
+                assertThat(disk.values()).allMatch(piece -> piece.length() <= SessionSnapshot.PIECE_BYTES);
+            } else {
+                assertThat(disk).hasSize(3);
+            }
+            SessionMachine restarted = machine();
+            assertThat(restarted.durableState().records()).containsOnlyKeys(POSITION);
+            assertThat(snapshot(restarted)).isEqualTo(snapshot(live));
+            live = random.nextBoolean() ? restarted : live;
+        }
+        live.apply(new EntryInfo(101, 1, 1), SessionCommand.close(7));
+        commit(live, 101);
+        assertThat(disk).containsOnlyKeys(POSITION, Bytes.utf8("sessions"));
     }
 
     @Test

@@ -297,7 +297,7 @@ sealed class Execution permits EarlyExecution, PartExecution {
         log.sharing().check(call);
         RespValue reply = run(call, maxSteps);
         if (isSingle) {
-            held(reply); // Nothing would undo the effects below.
+            held(reply); // Before the checksum and the events, which only a savepoint could take back.
         }
         publish(call);
         log.checksum().add(reply, engine.size(), engine.bytes());

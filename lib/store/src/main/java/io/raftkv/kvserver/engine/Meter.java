@@ -15,7 +15,7 @@ public final class Meter {
     /** The heap of a copied row besides its bytes: the head of the array, and the objects that refer to it. */
     private static final int COPY_BYTES = 48;
 
-    /** Further encoded copies of a result: one for the session on disk, and one for the server of the client. */
+    /** Further copies of a result: the server of the client receives it, and decodes it. */
     private static final int LATER_COPIES = 2;
 
     /**

@@ -116,6 +116,7 @@ public final class StoredEngine {
 
     /** Stores a record. An empty value removes the record. */
     public void putRecord(byte[] key, ByteBuffer value) {
+        pages.relieve();
         if (!value.hasRemaining()) {
             records.remove(key);
         } else {
