@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.service;
 
+import io.raftkv.kvserver.apply.KeptAnswer;
 import io.raftkv.kvserver.cluster.PeerConnector;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.CommandException;
@@ -12,6 +13,7 @@ import io.raftkv.kvserver.plain.ShardWork;
 import io.raftkv.kvserver.pubsub.ChangeNotifier;
 import io.raftkv.kvserver.pubsub.PlainCache;
 import io.raftkv.kvserver.pubsub.TrackedClient;
+import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.resources.SideThread;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.LocalLeader;
@@ -38,16 +40,21 @@ final class ForwardCommand implements CommandHandler {
     /** A larger request or reply keeps its place among the replies, which counts its memory. */
     private static final long MAX_LATE_BYTES = 1 << 20;
 
+    /** The objects, and their encoding. A packed result shares the bytes of its session. */
+    private static final int RESULT_COPIES = 2;
+
     private final AtomicLong lateIds = new AtomicLong();
     private final Executor encoder = SideThread.named("large-replies");
     private final ShardTable table;
     private final Limits limits;
+    private final ServerMemory memory;
     private final ChangeNotifier notifier;
     private final LocalLeader leader;
 
     ForwardCommand(LocalShards shards, LocalLeader leader, ChangeNotifier notifier) {
         this.table = shards.table;
         this.limits = shards.limits;
+        this.memory = shards.memory;
         this.notifier = notifier;
         this.leader = leader;
     }
@@ -78,7 +85,7 @@ final class ForwardCommand implements CommandHandler {
                 reply.willBeCopied();
                 boolean mayBeLate =
                         connection.protocol() == 3 && RequestSize.of(args).heapBytes() <= MAX_LATE_BYTES;
-                Reply result = new Result(reply, cache != null, mayBeLate);
+                Reply result = new Result(reply, work.isWrite(), cache != null, mayBeLate);
                 if (work instanceof ShardWork.Once once) {
                     result = ClientState.of(connection).replyTo(once.command().command(), result);
                 }
@@ -111,13 +118,15 @@ final class ForwardCommand implements CommandHandler {
      * up the later replies, for which the owner of the lock may wait.
      */
     private final class Result extends ForwardedReply {
+        private final boolean isWrite;
         private final boolean isForCache;
         private final boolean mayBeLate;
         /** 0 while the reply is open. */
         private volatile long id;
 
-        Result(Reply reply, boolean isForCache, boolean mayBeLate) {
+        Result(Reply reply, boolean isWrite, boolean isForCache, boolean mayBeLate) {
             super(reply);
+            this.isWrite = isWrite;
             this.isForCache = isForCache;
             this.mayBeLate = mayBeLate;
         }
@@ -142,15 +151,44 @@ final class ForwardCommand implements CommandHandler {
 
         @Override
         public void send(RespValue value) {
+            // Messages must keep their order, and so must the replies and invalidations for a cache.
+            deliver(value, isWrite, id == 0 && !isForCache ? encoder : Runnable::run, this::encodeAndSend);
+        }
+
+        private void encodeAndSend(RespValue value) {
             if (id != 0) {
                 connection().messageBehindReplies(message(id, value));
-            } else if (!isForCache && value.heapBytes() > Limits.ENTRY_BYTES) {
-                // Too long for the loop. For a cache, replies and invalidations must keep their order.
-                encoder.execute(() -> reply.send(encoded(value)));
             } else {
                 reply.send(encoded(value));
             }
         }
+    }
+
+    /**
+     * Passes a result to {@code sender}, which encodes it. A read has reserved the memory for that. The result of a write is in its session, so
+     * the other server can ask again if there is no room now.
+     *
+     * @param forLarge runs {@code sender} for a large result
+     */
+    private void deliver(RespValue value, boolean isWrite, Executor forLarge, Consumer<RespValue> sender) {
+        long bytes = value.heapBytes();
+        if (bytes <= Limits.ENTRY_BYTES) {
+            sender.accept(value);
+            return;
+        }
+        long counted = isWrite && !PackedItems.isPacked(value) ? RESULT_COPIES * bytes : 0;
+        if (counted > 0 && counted > memory.bytesUntilClosing()) {
+            sender.accept(KeptAnswer.NO_HEAP);
+            return;
+        }
+        memory.results.add(counted);
+        forLarge.execute(() -> {
+            try {
+                sender.accept(value);
+            } finally {
+                memory.results.release(counted);
+            }
+        });
     }
 
     private static RespValue.Push message(long id, RespValue result) {
@@ -186,7 +224,7 @@ final class ForwardCommand implements CommandHandler {
             @Override
             public void send(RespValue value) {
                 client.waiting.remove(work.id());
-                connection.push(message(work.id(), value));
+                deliver(value, work.isWrite(), Runnable::run, result -> connection.push(message(work.id(), result)));
             }
 
             /** The reply has been sent, so it cannot count memory. The port limits unread output. */

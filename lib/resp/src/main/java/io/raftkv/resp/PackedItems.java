@@ -69,7 +69,12 @@ public final class PackedItems extends AbstractList<RespValue> implements Random
 
     /** Like {@link RespValue#toBytes}. The caller must not change the result. */
     public static byte[] encode(RespValue value) {
-        return itemsOf(value) instanceof PackedItems items && items.areWhole(value) ? items.bytes : value.toBytes();
+        return isPacked(value) ? ((PackedItems) itemsOf(value)).bytes : value.toBytes();
+    }
+
+    /** Returns whether {@link #encode} makes no copy. */
+    public static boolean isPacked(RespValue value) {
+        return itemsOf(value) instanceof PackedItems items && items.areWhole(value);
     }
 
     /** A caller may have put the items into an aggregate of another type. */

@@ -164,7 +164,8 @@ public final class LongWriteThread implements LongWork {
         RespValue packed = result == null ? null : PackedItems.pack(result);
         long bytes = packed == null ? 0 : packed.heapBytes();
         batchResultBytes += isCopied ? bytes : 0;
-        room.get().countResults(isCopied ? batchResultBytes + COPIES_ON_DISK * bytes : bytes);
+        long sessionBytes = packed == null || PackedItems.isPacked(packed) ? 0 : bytes;
+        room.get().countResults(isCopied ? batchResultBytes + COPIES_ON_DISK * bytes : bytes + sessionBytes);
         room.get().endLongWrite();
         if (batchResultBytes < SMALL_COMMIT_BYTES) {
             releaseTurn();
