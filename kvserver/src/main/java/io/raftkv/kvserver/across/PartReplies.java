@@ -16,6 +16,12 @@ final class PartReplies {
     /** The sessions of this server may have the same replies, and the reply of the home is still to come. */
     private static final int FREE_PART = 4;
 
+    /** The limit for all transactions of the server. One alone can reach it, because an arriving reply has two more copies. */
+    private static final int SHARED_ROOMS = 3;
+
+    /** These replies are never refused. */
+    private static final int SMALL_BYTES = 1 << 20;
+
     private final Map<Integer, RespValue> byShard = new TreeMap<>();
     private final Account account;
     private final Tab counted;
@@ -38,14 +44,14 @@ final class PartReplies {
     /** Returns the error for a transaction that must not commit with these replies, or null. */
     @Nullable
     RespValue refusal() {
-        if (bytes <= leastRoom) {
+        if (bytes <= SMALL_BYTES) {
             return null;
         }
         long room = Math.max(leastRoom, account.ledger().lastingFreeBytes() / FREE_PART);
-        return bytes <= room
+        return bytes <= room && account.usedBytes() <= SHARED_ROOMS * room
                 ? null
-                : RespValue.error("OOM the replies of the shards need more than " + room
-                        + " bytes of memory; nothing was changed");
+                : RespValue.error("OOM the replies of the shards have " + bytes
+                        + " bytes, and the heap has no room for them; nothing was changed");
     }
 
     /** Returns the reply for the client, and releases the memory. */

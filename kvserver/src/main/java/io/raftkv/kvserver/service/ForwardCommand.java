@@ -172,7 +172,7 @@ final class ForwardCommand implements CommandHandler {
      */
     private void deliver(RespValue value, boolean isWrite, Executor forLarge, Consumer<RespValue> sender) {
         long bytes = value.heapBytes();
-        if (bytes <= Limits.ENTRY_BYTES) {
+        if (bytes <= Limits.ENTRY_BYTES || value.isError()) {
             sender.accept(value);
             return;
         }

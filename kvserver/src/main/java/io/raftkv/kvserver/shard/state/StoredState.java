@@ -105,6 +105,7 @@ public final class StoredState implements DurableState {
 
     @Override
     public void commit(Map<Bytes, Bytes> changed) throws IOException {
+        hasUncommitted = true; // Also without a command: the pieces of a record belong together.
         try {
             changed.forEach((key, value) -> stored.putRecord(key.toArray(), value.asByteBuffer()));
             hasChanged = true;

@@ -19,8 +19,8 @@ public final class Meter {
     private static final int LATER_COPIES = 2;
 
     /**
-     * The largest default value, with its name. So much of the later copies does not count, and nothing for a result up to this size. Otherwise no
-     * write could take that value from a small, full server.
+     * The largest default value, with its name. A result up to this size needs no room for later copies, so a write can take that value
+     * from a small, full server. For a larger result, this much is deducted.
      */
     private static final long UNCOUNTED_BYTES = (8 << 20) + (128 << 10);
 
@@ -135,6 +135,9 @@ public final class Meter {
         copied = 0;
         held = Math.max(held, bytes);
         check(Math.max(0, bytes + laterBytes(encodedBytes) - held));
+        if (bytes > largeBytes) {
+            onLarge.accept(held); // A replica may have less room than its leader.
+        }
     }
 
     /** These bytes must fit too, but only some servers take them, after the write. */

@@ -63,6 +63,7 @@ class WholeWritesTest {
         final boolean moves;
         boolean isAway;
         int longWrites;
+        long reservedBytes;
         long compilerRoom = Long.MAX_VALUE;
         final List<Long> argumentBytes = new ArrayList<>();
 
@@ -75,6 +76,11 @@ class WholeWritesTest {
         public void begin(String name) {
             leaveHome();
             longWrites++;
+        }
+
+        @Override
+        public void reserveMemory(long bytes) {
+            reservedBytes = bytes;
         }
 
         @Override
@@ -221,6 +227,7 @@ class WholeWritesTest {
             assertThat(inPlace.state()).as(command).isEqualTo(before);
             bytes = 30_000_000;
             assertThat(run(words).heapBytes()).as(command).isGreaterThan(8_700_000);
+            assertThat(moving.reservedBytes).as(command).isGreaterThan(2 * 8_700_000);
         }
     }
 
