@@ -42,6 +42,7 @@ final class RecordPieces extends ByteArrayOutputStream {
     }
 
     /** Returns the bytes of the pieces, and removes each when it is read. */
+    @SuppressWarnings("JdkObsolete") // SequenceInputStream takes only an Enumeration.
     static InputStream read(Queue<Bytes> pieces) {
         return new SequenceInputStream(new Enumeration<>() {
             @Override
