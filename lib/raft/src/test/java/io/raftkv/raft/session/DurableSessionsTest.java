@@ -9,6 +9,7 @@ import io.raftkv.raft.ResultCodec;
 import io.raftkv.raft.StateMachine;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.HashMap;
@@ -162,6 +163,31 @@ class DurableSessionsTest {
         live.apply(new EntryInfo(101, 1, 1), SessionCommand.close(7));
         commit(live, 101);
         assertThat(disk).containsOnlyKeys(POSITION, Bytes.utf8("sessions"));
+    }
+
+    /** The file has each key and each value behind its u32 length. */
+    @Test
+    void theRecordsOfTheGoldenFileAreReadAndWritten() throws IOException {
+        isBounded = true;
+        Bytes large = Bytes.utf8("0123456789".repeat(7_000));
+        SessionMachine live = machine();
+        live.apply(new EntryInfo(1, 1, 1), SessionCommand.openingCommand(7, 1, 1, large));
+        live.apply(new EntryInfo(2, 2, 2), SessionCommand.openingCommand(7, 2, 1, Bytes.utf8("short")));
+        live.apply(new EntryInfo(3, 3, 3), SessionCommand.openingCommand(8, 1, 1, Bytes.utf8("other")));
+        commit(live, 3);
+        Map<Bytes, Bytes> written = Map.copyOf(disk);
+
+        disk.clear();
+        DataInputStream in =
+                new DataInputStream(new ByteArrayInputStream(GoldenSessionTest.golden("session-records.bin")));
+        while (in.available() > 0) {
+            disk.put(Bytes.wrap(in.readNBytes(in.readInt())), Bytes.wrap(in.readNBytes(in.readInt())));
+        }
+        assertThat(disk).isEqualTo(written);
+        SessionMachine restarted = machine();
+        assertThat(restarted.durableState().records()).containsOnlyKeys(POSITION);
+        assertThat(restarted.apply(new EntryInfo(4, 4, 4), SessionCommand.command(7, 1, 1, Bytes.EMPTY)))
+                .isEqualTo(new SessionReply(SessionReply.Status.REPEATED, 0, large));
     }
 
     @Test

@@ -66,7 +66,7 @@ class GoldenSessionTest {
         return snapshot(machine);
     }
 
-    private static byte[] golden(String name) throws IOException {
+    static byte[] golden(String name) throws IOException {
         try (InputStream in = GoldenSessionTest.class.getResourceAsStream("/golden/v1/" + name)) {
             assertThat(in).as(name).isNotNull();
             return in.readAllBytes();
