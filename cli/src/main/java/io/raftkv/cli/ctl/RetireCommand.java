@@ -74,14 +74,13 @@ final class RetireCommand implements Callable<Integer> {
     }
 
     private ClusterWaiter.Attempt<String> check(String node) {
-        ClusterNode.Stage stage = session.coordinator().clusterNodes().stream()
+        ClusterNode known = session.coordinator().clusterNodes().stream()
                 .filter(row -> row.address().equals(node))
-                .map(ClusterNode::stage)
                 .findFirst()
-                .orElse(ClusterNode.Stage.RETIRED);
-        if (stage == ClusterNode.Stage.RETIRED) {
+                .orElse(null);
+        if (known == null || known.stage() == ClusterNode.Stage.RETIRED) {
             return ClusterWaiter.Attempt.ready(node + " has retired, and may stop");
-        } else if (stage != ClusterNode.Stage.RETIRING) {
+        } else if (known.stage() != ClusterNode.Stage.RETIRING) {
             throw new IllegalStateException(node + " does not retire any more: the request was cancelled");
         }
         String progress = session.coordinator().plan().steps().stream()
@@ -93,7 +92,9 @@ final class RetireCommand implements Callable<Integer> {
             printed = progress;
             session.warn(progress);
         }
-        return ClusterWaiter.Attempt.notYet(
-                progress.isEmpty() ? "another node must take its place in the coordinator" : progress);
+        String otherwise = known.isCoordinator()
+                ? "another node must take its place in the coordinator"
+                : "the leaders of its shards have not confirmed that it has left; see: ctl status";
+        return ClusterWaiter.Attempt.notYet(progress.isEmpty() ? otherwise : progress);
     }
 }

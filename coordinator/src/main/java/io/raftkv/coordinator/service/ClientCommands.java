@@ -210,7 +210,7 @@ public final class ClientCommands implements RespHandler {
         bind("server.bind", Parsers::bindServer, reports);
         bind("node.bind", args -> new Command.BindNode(Parsers.bindServer(args)), reports);
         write("node.retire", Parsers::retire);
-        read("node.list", args -> CoordinatorState::nodes);
+        add("node.list", (connection, args) -> (id, done) -> service.listNodes(done));
         read("server.list", args -> CoordinatorState::servers);
         read("genesis", Parsers::genesis);
         write("activate", args -> new Command.Activate(args.integer(1)));

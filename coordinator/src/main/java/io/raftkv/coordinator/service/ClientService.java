@@ -153,6 +153,11 @@ public final class ClientService implements AutoCloseable {
                     public RespValue fit(Command command) {
                         return planner.fit(command);
                     }
+
+                    @Override
+                    public RespValue nodeList() {
+                        return planner.nodes();
+                    }
                 },
                 random);
         SessionExpiry requestClients = SessionExpiry.start(group, machine, REQUEST_CLIENT_TTL_MS);
@@ -359,6 +364,19 @@ public final class ClientService implements AutoCloseable {
     /** Requests a description of the nodes from the leader. */
     void describeNodes(Consumer<RespValue> done) {
         requests.ask(call -> leaderRequests().nodes(call), done);
+    }
+
+    /** Requests the processes of {@code raftkv node} from the leader, unless that may have an earlier release. */
+    void listNodes(Consumer<RespValue> done) {
+        requests.read(state -> RespValue.integer(state.level()), level -> {
+            if (level.isError()) {
+                done.accept(level);
+            } else if (Feature.CONFIRMED_RETIREMENTS.isIn(level.asInt())) {
+                requests.ask(call -> leaderRequests().nodeList(call), done);
+            } else {
+                requests.read(CoordinatorState::nodes, done);
+            }
+        });
     }
 
     /** Passes the report of a KV server to the leader. */

@@ -37,6 +37,7 @@ import org.slf4j.LoggerFactory;
  * 4 report        text of a report; from feature level 4 on
  * 5 plan          the reply is that to PLAN; from feature level 4 on
  * 6 fit           a command; the reply is OK, or its refusal for lack of room; from feature level 5 on
+ * 7 node list     the reply is that to NODE.LIST; from feature level 6 on
  * </pre>
  *
  * <p>Threads: the group's loop.
@@ -50,6 +51,7 @@ final class LeaderRequests {
     private static final int REPORT = 4;
     private static final int PLAN = 5;
     private static final int FIT = 6;
+    private static final int NODE_LIST = 7;
     private static final long REPLY_NANOS = 1_000_000_000L;
 
     /** Serves the requests on the leader. */
@@ -71,6 +73,9 @@ final class LeaderRequests {
 
         /** Judges whether the shards that a command would move fit on their targets. */
         RespValue fit(Command command);
+
+        /** Describes the processes of {@code raftkv node}. */
+        RespValue nodeList();
     }
 
     private final RaftGroup group;
@@ -110,6 +115,11 @@ final class LeaderRequests {
     /** Completed with OK, or with the refusal of a command whose shards do not fit. */
     void fit(Command command, Completion completion) {
         request(new WireWriter().u8(FIT).bytes(CommandCodec.encode(command)).toBytes(), completion);
+    }
+
+    /** Completed with the reply to {@code NODE.LIST}. */
+    void nodeList(Completion completion) {
+        request(new WireWriter().u8(NODE_LIST).toBytes(), completion);
     }
 
     private void request(Bytes request, Completion completion) {
@@ -153,6 +163,7 @@ final class LeaderRequests {
                         yield () -> handler.report(ServerReport.parse(text));
                     }
                     case PLAN -> handler::plan;
+                    case NODE_LIST -> handler::nodeList;
                     case FIT -> {
                         Bytes command = request.bytes();
                         yield () -> handler.fit(CommandCodec.decode(command, FeatureLevel.own()));
@@ -176,7 +187,7 @@ final class LeaderRequests {
             long number = in.i64();
             int kind = in.u8();
             switch (kind) {
-                case HEARTBEATS, NODES, REPORT, PLAN, FIT -> serve(kind, in, new Reply(node, number));
+                case HEARTBEATS, NODES, REPORT, PLAN, FIT, NODE_LIST -> serve(kind, in, new Reply(node, number));
                 case REPLY -> replied(number, in.reply());
                 case NOT_LEADER -> fail(number, "node " + Long.toHexString(node) + " is not the leader");
                 default -> throw new WireException("no request to the leader is of kind " + kind);

@@ -83,6 +83,11 @@ final class PlanExecutor {
         loads.add(report, nowMs());
     }
 
+    /** Returns the reply to {@code NODE.LIST}. */
+    RespValue nodes() {
+        return state.nodes(watch::reachedVersion);
+    }
+
     Plan plan() {
         Inventory cluster = state.inventory();
         List<Plan.Server> servers = cluster.servers().values().stream()

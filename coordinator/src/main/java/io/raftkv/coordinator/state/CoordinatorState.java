@@ -27,6 +27,7 @@ import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.IntToLongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -194,9 +195,19 @@ public final class CoordinatorState implements StateMachine {
         return !data.nodes.isEmpty() && data.shards.current().groups().isEmpty();
     }
 
-    /** Returns the processes of {@code raftkv node}. */
+    /**
+     * Returns the processes of {@code raftkv node}.
+     *
+     * @param reached returns a version of the map whose servers a shard has reached, as its leader reports; 0 for none
+     */
+    public RespValue nodes(IntToLongFunction reached) {
+        return NodeRegistry.list(inventory(), data.members, address -> data.shards.mayMoveTo(address, reached));
+    }
+
+    /** Returns the processes of {@code raftkv node} below {@link Feature#CONFIRMED_RETIREMENTS}, where only the placements are known. */
     public RespValue nodes() {
-        return NodeRegistry.list(inventory(), data.members);
+        Inventory cluster = inventory();
+        return nodes(shard -> cluster.isMoving(shard) ? 0 : cluster.map().version());
     }
 
     /** Returns the KV servers and their shards as a command would leave them, with no server up. Changes nothing. */

@@ -90,11 +90,20 @@ public record Inventory(
 
     /** Returns the present voters of each shard that moves to the servers of a group. */
     public List<Set<Long>> movingTo(int gid) {
-        Set<Long> wanted = group(gid).stream().map(Server::id).collect(Collectors.toSet());
+        Set<Long> wanted = idsOf(gid);
         return shardsOf(gid).stream()
                 .map(shard -> voters.getOrDefault(shard, wanted))
                 .filter(present -> !present.equals(wanted))
                 .toList();
+    }
+
+    /** Returns whether the voters of a shard are not the servers of its group. */
+    boolean isMoving(int shard) {
+        return !idsOf(map.gids().get(shard)).equals(voters.get(shard));
+    }
+
+    private Set<Long> idsOf(int gid) {
+        return group(gid).stream().map(Server::id).collect(Collectors.toSet());
     }
 
     /** Returns whether a move is in progress that a new map without this server would abort, and no move waits for the server. */

@@ -9,6 +9,7 @@ import io.raftkv.resp.RespValue;
 import java.util.Collection;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,25 +58,31 @@ final class NodeRegistry {
         goals.put(node.id(), command.goal());
     }
 
-    /** Returns the reply to {@code NODE.LIST}. */
-    static RespValue list(Inventory cluster, CoordinatorMembers coordinator) {
+    /**
+     * Returns the reply to {@code NODE.LIST}.
+     *
+     * @param mayHoldShards whether the server at an address may be a voter that no placement names
+     */
+    static RespValue list(Inventory cluster, CoordinatorMembers coordinator, Predicate<String> mayHoldShards) {
         return RespValue.array(cluster.servers().values().stream()
                 .filter(Inventory.Server::isNode)
                 .map(node -> new ClusterNode(
                                 node.address(),
                                 node.gid(),
-                                stageOf(node, cluster, coordinator),
+                                stageOf(node, cluster, coordinator, mayHoldShards),
                                 node.isUp(),
                                 coordinator.members().stream().anyMatch(node::runs))
                         .toReply())
                 .toList());
     }
 
-    private static Stage stageOf(Inventory.Server node, Inventory cluster, CoordinatorMembers coordinator) {
+    private static Stage stageOf(
+            Inventory.Server node, Inventory cluster, CoordinatorMembers coordinator, Predicate<String> mayHoldShards) {
         if (node.isRetiring()) {
             boolean isNeeded = node.gid() != 0
                     || cluster.voters().values().stream().anyMatch(voters -> voters.contains(node.id()))
-                    || coordinator.all().stream().anyMatch(node::runs);
+                    || coordinator.all().stream().anyMatch(node::runs)
+                    || mayHoldShards.test(node.address());
             return isNeeded ? Stage.RETIRING : Stage.RETIRED;
         } else if (node.gid() == 0) {
             return Stage.SPARE;

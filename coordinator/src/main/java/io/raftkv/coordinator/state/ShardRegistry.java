@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.IntToLongFunction;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +42,9 @@ final class ShardRegistry {
     private final TreeMap<Integer, Placement> placed = new TreeMap<>();
     /** Addresses that are in no group any more but still hold shards, each with its former group. */
     private final TreeMap<String, Integer> draining = new TreeMap<>();
+
+    /** Follows from the history; null until it is needed. */
+    private @Nullable FormerServers former;
 
     private ShardRegistry() {}
 
@@ -185,6 +189,7 @@ final class ShardRegistry {
                 .groups()
                 .forEach((gid, addresses) -> addresses.forEach(a -> draining.put(Names.normalAddress(a), gid)));
         history.put(next.version(), next);
+        former = null;
         long items = history.values().stream().mapToLong(ShardRegistry::items).sum();
         while (history.size() > Limits.MAX_MAP_VERSIONS || items > Limits.MAX_MAP_ITEMS && history.size() > 1) {
             items -= items(history.pollFirstEntry().getValue());
@@ -233,6 +238,26 @@ final class ShardRegistry {
         placed.forEach(
                 (shard, placement) -> voters.put(shard, placement.voters().keySet()));
         return voters;
+    }
+
+    /**
+     * Returns whether an earlier map may have made the server at an address a voter, or may still do so, although no placement says that.
+     * A placement lags behind its shard, and a leader behind the map. But no shard follows a map that is older than its placement.
+     *
+     * @param address one that is in no group
+     * @param reached returns a version of the map whose servers a shard is known to have reached; 0 for none
+     */
+    boolean mayMoveTo(String address, IntToLongFunction reached) {
+        if (former == null) {
+            former = new FormerServers(history);
+        }
+        return former.lastVersions(address).entrySet().stream().anyMatch(last -> {
+            int shard = last.getKey();
+            Placement placement = placed.get(shard);
+            return opened.containsKey(shard)
+                    && (placement == null || placement.mapVersion() <= last.getValue())
+                    && reached.applyAsLong(shard) <= last.getValue();
+        });
     }
 
     /** Returns the id of the server at each bound address. */

@@ -45,6 +45,11 @@ class LeaderRequestsTest {
         }
 
         @Override
+        public RespValue nodeList() {
+            return RespValue.bulk("node list");
+        }
+
+        @Override
         public RespValue plan() {
             return RespValue.bulk("plan");
         }
@@ -92,10 +97,14 @@ class LeaderRequestsTest {
         follower.heartbeats(List.of(5L, 6L), outcome);
         follower.nodes(outcome);
         leader.nodes(outcome);
+        follower.nodeList(outcome);
         assertThat(heard).containsExactly(List.of(5L, 6L));
         assertThat(outcomes)
                 .containsExactly(
-                        RespValue.array(RespValue.integer(5)), RespValue.bulk("nodes"), RespValue.bulk("nodes"));
+                        RespValue.array(RespValue.integer(5)),
+                        RespValue.bulk("nodes"),
+                        RespValue.bulk("nodes"),
+                        RespValue.bulk("node list"));
     }
 
     @Test

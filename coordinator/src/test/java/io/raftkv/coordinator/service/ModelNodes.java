@@ -61,6 +61,9 @@ final class ModelNodes {
         /** Whether its folder says that it belongs to a cluster. */
         boolean isMember;
 
+        /** Whether it reports an old version of the map. */
+        boolean missesMaps;
+
         private MemoryDisk disk;
         private long serverId;
         private long nodeId;
@@ -116,6 +119,9 @@ final class ModelNodes {
     /** The part of the announcements that are lost. */
     double loss;
 
+    /** Whether the coordinator hears nothing of the shards. Their leaders may then follow any earlier map. */
+    boolean areShardsSilent;
+
     private final Random random;
     private final ManualLoop loop = new ManualLoop();
     private final FakePeers peers = new FakePeers();
@@ -152,7 +158,7 @@ final class ModelNodes {
     }
 
     List<ClusterNode> nodes() {
-        return state == null ? List.of() : state.nodes().asList(ClusterNode::of);
+        return state == null ? List.of() : planner.nodes().asList(ClusterNode::of);
     }
 
     RespValue apply(Command command) {
@@ -167,7 +173,7 @@ final class ModelNodes {
             if (state != null && hasMajority(members().members())) {
                 followMembers();
                 connect();
-                IntStream.range(0, SHARDS).forEach(this::step);
+                IntStream.range(0, areShardsSilent ? 0 : SHARDS).forEach(this::step);
                 planner.tick();
             }
         }
@@ -285,19 +291,30 @@ final class ModelNodes {
         movingSeconds[shard] = moves ? movingSeconds[shard] + 1 : 0;
         if (movingSeconds[shard] >= MOVE_SECONDS && 2 * running(wanted).size() > wanted.size()) {
             voters.put(shard, wanted);
+            place(shard, cluster.map().version());
         }
         all.addAll(present);
         List<Long> replying =
                 running(all).stream().map(machine -> machine.serverId).toList();
-        planner.add(new ServerReport(
-                up.get(0).serverId,
-                up.get(0).address.server(),
-                "",
-                List.of(new ServerReport.Shard(shard, seconds, replying))));
+        ServerReport.Shard led =
+                new ServerReport.Shard(shard, seconds, replying, null, wanted.equals(voters.get(shard)));
+        for (Machine machine : running(all)) {
+            planner.add(new ServerReport(
+                    machine.serverId,
+                    machine.address.server(),
+                    "",
+                    machine == up.get(0) ? List.of(led) : List.of(),
+                    null,
+                    machine.missesMaps ? 1 : cluster.map().version()));
+        }
+    }
+
+    private void place(int shard, long mapVersion) {
         SortedMap<Long, Long> replicas = new TreeMap<>();
         voters.get(shard).forEach(id -> replicas.put(id, 1L));
-        apply(new Command.PlaceShard(
-                new Placement(shard, 1, seconds, cluster.map().version(), replicas, new TreeMap<>())));
+        assertThat(apply(new Command.PlaceShard(
+                        new Placement(shard, 1, seconds, mapVersion, replicas, new TreeMap<>()))))
+                .isEqualTo(RespValue.ok());
     }
 
     /** Returns whether each shard and the coordinator have three voters, which all run. */

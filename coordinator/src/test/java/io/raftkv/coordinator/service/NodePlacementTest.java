@@ -9,8 +9,10 @@ import io.raftkv.protocol.ClusterNode;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.resp.RespValue;
 import java.io.IOException;
+import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** What the planners do with processes of {@code raftkv node}. */
@@ -42,6 +44,15 @@ class NodePlacementTest {
                 model.apply(new Command.SetNodeGoal(ModelNodes.addressOf(number).toString(), goal));
         model.run(30);
         return result;
+    }
+
+    private void regroup(int... numbers) {
+        List<String> addresses = IntStream.of(numbers)
+                .mapToObj(number -> ModelNodes.addressOf(number).toString())
+                .toList();
+        long version = model.state().inventory().map().version();
+        assertThat(model.apply(new Command.PlaceNodes(version, 1, addresses, "regroup", "a test")))
+                .isEqualTo(RespValue.integer(version + 1));
     }
 
     @Test
@@ -83,6 +94,77 @@ class NodePlacementTest {
         retire(1, NodeGoal.SERVE);
         retire(2, NodeGoal.SERVE);
         assertThat(layout()).isEqualTo("1* 1* 1*");
+    }
+
+    @Test
+    void aNodeHasNotRetiredWhileAShardMayStillMoveToIt() throws IOException {
+        start("");
+        model.areShardsSilent = true;
+        start("", "", "");
+        retire(2, NodeGoal.RETIRE);
+        assertThat(layout()).isEqualTo("1* 0 1* 1*");
+
+        model.areShardsSilent = false;
+        model.run(30);
+        assertThat(layout()).isEqualTo("1* r 1* 1*");
+
+        model.areShardsSilent = true;
+        model.run(30);
+        assertThat(layout()).isEqualTo("1* r 1* 1*");
+    }
+
+    /** The last placements are those that the map wants, so no newer ones will come. */
+    @Test
+    void leadersConfirmARetirementThatRestoresAnEarlierMap() throws IOException {
+        start("");
+        model.areShardsSilent = true;
+        start("", "");
+        retire(2, NodeGoal.RETIRE_BY_FORCE);
+        retire(3, NodeGoal.RETIRE_BY_FORCE);
+        assertThat(layout()).isEqualTo("1* 0 0");
+
+        model.areShardsSilent = false;
+        model.run(1);
+        assertThat(layout()).isEqualTo("1* r r");
+    }
+
+    @Test
+    void aRetirementWaitsForAReplicaThatWouldFollowAnEarlierMap() throws IOException {
+        start("", "", "", "");
+        model.areShardsSilent = true;
+        regroup(1, 2, 4);
+        regroup(1, 2, 3);
+        retire(4, NodeGoal.RETIRE);
+
+        model.machines.get(1).missesMaps = true;
+        model.areShardsSilent = false;
+        model.run(30);
+        assertThat(layout()).isEqualTo("1* 1* 1* 0");
+
+        model.machines.get(1).missesMaps = false;
+        model.run(1);
+        assertThat(layout()).isEqualTo("1* 1* 1* r");
+    }
+
+    @Test
+    void withoutReportsARetirementWaitsForThePlacements() throws IOException {
+        start("");
+        model.areShardsSilent = true;
+        start("", "", "");
+        retire(2, NodeGoal.RETIRE);
+        assertThat(model.state().nodes().asList(ClusterNode::of).get(1).stage()).isEqualTo(ClusterNode.Stage.RETIRING);
+
+        model.areShardsSilent = false;
+        model.run(30);
+        assertThat(model.state().nodes().asList(ClusterNode::of).get(1).stage()).isEqualTo(ClusterNode.Stage.RETIRED);
+    }
+
+    @Test
+    void aSpareRetiresWithoutTheShards() throws IOException {
+        start("", "");
+        model.areShardsSilent = true;
+        retire(2, NodeGoal.RETIRE);
+        assertThat(layout()).isEqualTo("1* r");
     }
 
     @Test

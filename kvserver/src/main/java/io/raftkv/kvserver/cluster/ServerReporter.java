@@ -99,19 +99,27 @@ public final class ServerReporter {
 
     /** The result never fails. The next report replaces a lost one. */
     private CompletableFuture<?> send(List<ServerReport.Shard> led, @Nullable ServerLoad load) {
-        ServerReport report = new ServerReport(table.serverId(), table.self(), placement.zone(), led, load);
+        ServerReport report = new ServerReport(
+                table.serverId(),
+                table.self(),
+                placement.zone(),
+                led,
+                load,
+                table.state().map().version());
         return coordinator.call("SERVER.REPORT", report.format()).exceptionally(failure -> {
             LOG.debug("the coordinator has not received a report: {}", failure.getMessage());
             return RespValue.nil();
         });
     }
 
-    private static ServerReport.Shard of(ShardGroup group, ShardLoad load) {
+    private ServerReport.Shard of(ShardGroup group, ShardLoad load) {
         GroupStatus status = group.group().status();
         List<Long> replying = status.configuration().members().stream()
                 .filter(member -> !status.silent().contains(member))
                 .map(ReplicaId::server)
                 .toList();
-        return new ServerReport.Shard(group.shard(), status.term(), replying, load);
+        boolean isInPlace = status.configurationIndex() <= status.commitIndex()
+                && table.state().goal(group.shard()).isReached(status.configuration());
+        return new ServerReport.Shard(group.shard(), status.term(), replying, load, isInPlace);
     }
 }

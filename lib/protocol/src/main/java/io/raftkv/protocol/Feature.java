@@ -70,7 +70,8 @@ public enum Feature {
             "Large results count against `maxWriteBytes`, and let later writes wait. Errors of streams quote at most 64 KiB of an argument. Sessions keep each result for 60 s at least. Long scripts are compiled as long writes. Sessions keep all digits of `INCREX`."),
     FIELD_COUNT_ERRORS(6, "`HGETEX` and `HSETEX` without fields have the errors of Redis."),
     ORDERED_LIMITS(6, "All servers keep the same one of two simultaneous changes of a limit such as `maxmemory`."),
-    COMMIT_PEAKS(6, "Other writes leave the memory that a transaction across shards needs during its commit.");
+    COMMIT_PEAKS(6, "Other writes leave the memory that a transaction across shards needs during its commit."),
+    CONFIRMED_RETIREMENTS(6, "The leaders of shards confirm a retirement that has interrupted a move.");
 
     /** The level of the last row. */
     static final int NEWEST_LEVEL = 6;

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param zone empty for none
  * @param led the shards that the server leads
  * @param load null if the server has not measured it
+ * @param mapVersion of the shard map that the server follows; 0 from earlier releases
  */
 @Internal
 public record ServerReport(
@@ -24,7 +25,8 @@ public record ServerReport(
         HostPort address,
         String zone,
         List<Shard> led,
-        @Nullable ServerLoad load) {
+        @Nullable ServerLoad load,
+        long mapVersion) {
     /** The level of {@link Feature#ZONES}. */
     public static final int LEVEL = Feature.LEVEL_OF_0_3;
 
@@ -36,25 +38,23 @@ public record ServerReport(
      *
      * @param replying the ids of the servers whose replicas reply to the leader, and its own
      * @param load null if the leader has not measured it
+     * @param isInPlace whether the members are the servers of the leader's map, and no change of them is under way
      */
     public record Shard(
             int number,
             long term,
             List<Long> replying,
-            @Nullable ShardLoad load) {
+            @Nullable ShardLoad load,
+            boolean isInPlace) {
         public Shard {
             replying = List.copyOf(replying);
-        }
-
-        /** Creates a shard without a load. */
-        public Shard(int number, long term, List<Long> replying) {
-            this(number, term, replying, null);
         }
 
         private static Shard of(RespValue reply) {
             List<RespValue> row = reply.asRow(3);
             ShardLoad load = row.size() == 3 || row.get(3).isNull() ? null : ShardLoad.of(row.get(3));
-            return new Shard(row.get(0).asInt(), row.get(1).asLong(), row.get(2).asList(ServerId::of), load);
+            boolean isInPlace = row.size() > 4 && row.get(4).asLong() != 0;
+            return new Shard(row.get(0).asInt(), row.get(1).asLong(), row.get(2).asList(ServerId::of), load, isInPlace);
         }
 
         private RespValue toReply() {
@@ -62,7 +62,8 @@ public record ServerReport(
                     RespValue.integer(number),
                     RespValue.integer(term),
                     RespValue.array(replying.stream().map(ServerId::toReply).toList()),
-                    load == null ? RespValue.nil() : load.toReply());
+                    load == null ? RespValue.nil() : load.toReply(),
+                    RespValue.integer(isInPlace ? 1 : 0));
         }
     }
 
@@ -70,9 +71,9 @@ public record ServerReport(
         led = List.copyOf(led);
     }
 
-    /** Creates a report without a load. */
+    /** Creates a report without a load and a map. */
     public ServerReport(long server, HostPort address, String zone, List<Shard> led) {
-        this(server, address, zone, led, null);
+        this(server, address, zone, led, null, 0);
     }
 
     /**
@@ -87,7 +88,8 @@ public record ServerReport(
                 HostPort.parse(fields.get("address").asText()),
                 fields.get("zone").asText(),
                 fields.list("led", Shard::of),
-                fields.get("load").isNull() ? null : ServerLoad.of(fields.get("load")));
+                fields.get("load").isNull() ? null : ServerLoad.of(fields.get("load")),
+                fields.get("map").isNull() ? 0 : fields.get("map").asLong());
     }
 
     /** Returns the text that {@link #parse} reads: a map in RESP3. */
@@ -98,6 +100,7 @@ public record ServerReport(
                 .add("zone", zone)
                 .add("led", led, Shard::toReply)
                 .add("load", load == null ? RespValue.nil() : load.toReply())
+                .add("map", mapVersion)
                 .toReply();
         return new String(map.toBytes(), StandardCharsets.UTF_8);
     }
