@@ -63,9 +63,12 @@ public record ClusterView(
             return status != null && status.serves();
         }
 
-        /** Returns whether the shard serves, on exactly the servers that the map assigns. */
+        /** Returns whether the shard serves, on exactly the servers that the map assigns, and its leader plans no move by another map. */
         public boolean isInPlace() {
-            return status != null && status.serves() && status.isAt(servers);
+            return status != null
+                    && status.serves()
+                    && status.isAt(servers)
+                    && status.move().isEmpty();
         }
     }
 

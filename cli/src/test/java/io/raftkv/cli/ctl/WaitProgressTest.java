@@ -82,6 +82,12 @@ class WaitProgressTest {
     }
 
     @Test
+    void aShardIsNotInPlaceWhileItsLeaderPlansAMoveByAnotherMap() {
+        show(List.of(member("127.0.0.1:7002", 100, "voter"), member("127.0.0.1:7003", 100, "voter")), List.of());
+        assertThat(text()).contains("shard 0: serving; m");
+    }
+
+    @Test
     void aShardThatOnlyHasToBeHandedOverIsNearlyThere() {
         show(
                 List.of(VOTER, member("127.0.0.1:7002", 100, "joining"), member("127.0.0.1:7003", 99, "joining")),

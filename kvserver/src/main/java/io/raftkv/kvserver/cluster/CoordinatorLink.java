@@ -43,7 +43,7 @@ import org.slf4j.event.Level;
  * </ol>
  *
  * <p>A round may be repeated at any time. It follows each change, and every 5 s in case an event was lost. While the
- * coordinator is unreachable, this server follows the last map.
+ * coordinator is unreachable, this server serves by the last map, and begins no move.
  *
  * <p>Threads: the control thread, which may block; the public methods any.
  */
@@ -196,7 +196,7 @@ public final class CoordinatorLink implements AutoCloseable {
             reconciler.askWhetherRemoved();
             MigrationReports.send(table, session.coordinator());
             // All three run, even if one of them could not finish.
-            boolean inPlace = reconciler.round();
+            boolean inPlace = reconciler.round(true);
             boolean reported = reconciler.reportPlacements(session.coordinator()::place);
             boolean registered = isAllRegistered();
             boolean settled =
@@ -209,8 +209,7 @@ public final class CoordinatorLink implements AutoCloseable {
                 addressIsTaken(e);
             } else {
                 failed(e);
-                // Follows the last map until there is a newer one.
-                reconciler.round();
+                reconciler.round(false);
             }
         } catch (IOException e) {
             // Disk errors and cluster id mismatches are not retryable.

@@ -60,8 +60,13 @@ public final class Reconciler {
         this.roundLater = roundLater;
     }
 
-    /** Takes the next step for each shard that this server leads. Returns whether no shard needs another round. */
-    boolean round() {
+    /**
+     * Takes the next step for each shard that this server leads. Returns whether no shard needs another round.
+     *
+     * @param isMapFresh whether the map was just read. Otherwise moves only continue: a later map may have taken this one back, and its
+     *     targets may have been told that they can stop
+     */
+    boolean round(boolean isMapFresh) {
         boolean settled = true;
         ClusterState known = table.state();
         gate.forgetOthers();
@@ -71,12 +76,12 @@ public final class Reconciler {
                 .sorted(Map.Entry.comparingByValue())
                 .map(Map.Entry::getKey)
                 .toList()) {
-            settled &= reconcile(known, group);
+            settled &= reconcile(known, group, isMapFresh);
         }
         return settled;
     }
 
-    private boolean reconcile(ClusterState known, ShardGroup group) {
+    private boolean reconcile(ClusterState known, ShardGroup group, boolean isMapFresh) {
         GroupStatus status = group.group().status();
         Configuration current = status.configuration();
         ClusterState.Wanted wanted = known.wanted(group.shard());
@@ -96,7 +101,8 @@ public final class Reconciler {
                 return false;
             }
             case CHANGE -> {
-                if (waitsForBatch(group) || !gate.admits(group, goal.voters(current))) {
+                boolean hasBegun = goal.version() == current.mapVersion();
+                if (!isMapFresh && !hasBegun || waitsForBatch(group) || !gate.admits(group, goal.voters(current))) {
                     return false;
                 }
                 ask(group, goal.voters(current), goal.version());

@@ -66,7 +66,22 @@ class ReconcilerTest {
 
     @Test
     void startsTheNextStepAtOnceAfterAChange() {
-        reconciler.round();
+        reconciler.round(true);
+        assertThat(rounds).containsExactly("soon");
+    }
+
+    @Test
+    void beginsNoMoveByAMapThatMayBeOutdated() {
+        assertThat(reconciler.round(false)).isFalse();
+        assertThat(rounds).isEmpty();
+    }
+
+    @Test
+    void continuesAMoveByAMapThatMayBeOutdated() {
+        Configuration before = group.status().configuration();
+        ReplicaId learner = new ReplicaId(0x4444L, 2);
+        group.become(before.next(before.voters(), new TreeSet<>(), new TreeSet<>(List.of(learner)), 2));
+        reconciler.round(false);
         assertThat(rounds).containsExactly("soon");
     }
 
@@ -74,19 +89,19 @@ class ReconcilerTest {
     @Test
     void retriesARefusedChangeAfterAPause() {
         group.failWith(() -> new RaftException.Busy("another change is under way", 500));
-        reconciler.round();
+        reconciler.round(true);
         assertThat(rounds).containsExactly("after a pause");
         group.failWith(null);
-        reconciler.round();
+        reconciler.round(true);
         assertThat(rounds).containsExactly("after a pause", "soon");
     }
 
     @Test
     void startsTheNextStepAfterAPauseAfterAnAbort() {
         group.keepBack();
-        reconciler.round();
+        reconciler.round(true);
         want(3, ":7001");
-        reconciler.round();
+        reconciler.round(true);
         assertThat(rounds).containsExactly("after a pause");
     }
 
@@ -104,11 +119,11 @@ class ReconcilerTest {
         target.start();
         apply(SlotEntries.detach(1, new SlotRange(100, 200, 1, 3)));
 
-        assertThat(reconciler.round()).isFalse();
+        assertThat(reconciler.round(true)).isFalse();
         assertThat(rounds).isEmpty();
 
         apply(SlotEntries.drop(shard.ownership().outgoing().id()));
-        reconciler.round();
+        reconciler.round(true);
         assertThat(rounds).containsExactly("soon", "soon");
     }
 

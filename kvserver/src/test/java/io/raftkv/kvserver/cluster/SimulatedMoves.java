@@ -19,7 +19,7 @@ public final class SimulatedMoves {
     /** Takes the next step of each move. Must be called periodically. */
     public void round(Consumer<Placement> coordinator) {
         reconciler.askWhetherRemoved();
-        reconciler.round();
+        reconciler.round(true);
         reconciler.reportPlacements(coordinator);
     }
 }
