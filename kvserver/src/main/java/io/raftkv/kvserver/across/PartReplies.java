@@ -16,7 +16,7 @@ final class PartReplies {
     /** The sessions of this server may have the same replies, and the reply of the home is still to come. */
     private static final int FREE_PART = 4;
 
-    /** The limit for all transactions of the server. One alone can reach it, because an arriving reply has two more copies. */
+    /** The limit for the whole account. One transaction alone can reach it, because an arriving reply has two more copies. */
     private static final int SHARED_ROOMS = 3;
 
     /** These replies are never refused. */
