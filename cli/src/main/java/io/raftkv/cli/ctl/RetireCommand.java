@@ -77,8 +77,9 @@ final class RetireCommand implements Callable<Integer> {
         ClusterNode known = session.coordinator().clusterNodes().stream()
                 .filter(row -> row.address().equals(node))
                 .findFirst()
-                .orElse(null);
-        if (known == null || known.stage() == ClusterNode.Stage.RETIRED) {
+                .orElseThrow(() -> new IllegalStateException(
+                        node + " has changed its address or was replaced, and may still be needed; see: ctl status"));
+        if (known.stage() == ClusterNode.Stage.RETIRED) {
             return ClusterWaiter.Attempt.ready(node + " has retired, and may stop");
         } else if (known.stage() != ClusterNode.Stage.RETIRING) {
             throw new IllegalStateException(node + " does not retire any more: the request was cancelled");

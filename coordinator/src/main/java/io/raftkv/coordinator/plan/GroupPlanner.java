@@ -86,9 +86,18 @@ public final class GroupPlanner {
             dissolve(gid, what);
         } else if (!rest.isEmpty()
                 && (node.goal() == NodeGoal.RETIRE_BY_FORCE || rest.size() != Inventory.GROUP_SIZE - 1)) {
-            place(gid, rest, what, "no node takes its place");
+            shrink(gid, rest, what);
         } else {
             leave(what, "no node can take its place; start one with --join");
+        }
+    }
+
+    private void shrink(int gid, List<Server> rest, String what) {
+        if (Inventory.isMajorityUp(rest)) {
+            place(gid, rest, what, "no node takes its place");
+        } else {
+            List<Server> down = rest.stream().filter(other -> !other.isUp()).toList();
+            leave(what, "the others would have no majority while " + names(down) + " is down");
         }
     }
 

@@ -22,8 +22,7 @@ public final class ServerWatch {
     /** A refused server stops, and reports only once for each start. Kubernetes waits up to five minutes between two starts. */
     private static final long CLAIM_VALID_MS = 360_000;
 
-    /** @param mapVersion of the map that the leader follows */
-    private record Seen(ServerReport.Shard shard, long mapVersion, long timeMs) {}
+    private record Seen(ServerReport.Shard shard, long timeMs) {}
 
     /** Another server at the same address has a time of its own. */
     private record Identity(String address, long id) {}
@@ -31,7 +30,7 @@ public final class ServerWatch {
     private final Map<Integer, Seen> shards = new HashMap<>();
 
     /** @param isRepeated whether the server had reported before. After a single start by hand, nothing would take the address */
-    private record Reporter(long id, String zone, long mapVersion, long timeMs, boolean isRepeated) {}
+    private record Reporter(long id, String zone, long timeMs, boolean isRepeated) {}
 
     /** The last one at each address. */
     private final Map<String, Reporter> reporters = new HashMap<>();
@@ -43,15 +42,11 @@ public final class ServerWatch {
         reporters.compute(
                 report.address().toString(),
                 (address, last) -> new Reporter(
-                        report.server(),
-                        report.zone(),
-                        report.mapVersion(),
-                        nowMs,
-                        last != null && last.id() == report.server()));
+                        report.server(), report.zone(), nowMs, last != null && last.id() == report.server()));
         for (ServerReport.Shard shard : report.led()) {
             Seen known = shards.get(shard.number());
             if (known == null || known.shard().term() <= shard.term()) {
-                shards.put(shard.number(), new Seen(shard, report.mapVersion(), nowMs));
+                shards.put(shard.number(), new Seen(shard, nowMs));
             }
         }
     }
@@ -86,24 +81,10 @@ public final class ServerWatch {
         return new Evidence(Set.copyOf(shards.keySet()), replying, deadMs, claimed);
     }
 
-    /**
-     * Returns a version of the map whose servers a shard has reached, or 0. Its running replicas all know that version, so a next leader
-     * follows no earlier one.
-     */
+    /** Returns a version of the map whose servers a shard has reached, as its leader reports; 0 for none. */
     public long reachedVersion(int shard) {
         Seen seen = shards.get(shard);
-        if (seen == null || !seen.shard().isInPlace()) {
-            return 0;
-        }
-        return seen.shard().replying().stream().map(this::mapVersionOf).reduce(seen.mapVersion(), Math::min);
-    }
-
-    private long mapVersionOf(long server) {
-        return reporters.values().stream()
-                .filter(reporter -> reporter.id() == server)
-                .mapToLong(Reporter::mapVersion)
-                .max()
-                .orElse(0);
+        return seen == null ? 0 : seen.shard().reachedVersion();
     }
 
     private boolean areLed(List<Integer> numbers) {

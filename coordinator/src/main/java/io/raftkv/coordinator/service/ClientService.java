@@ -368,13 +368,13 @@ public final class ClientService implements AutoCloseable {
 
     /** Requests the processes of {@code raftkv node} from the leader, unless that may have an earlier release. */
     void listNodes(Consumer<RespValue> done) {
-        requests.read(state -> RespValue.integer(state.level()), level -> {
+        requests.read(state -> RespValue.integer(state.coordinatorMembers().lowestLevel()), level -> {
             if (level.isError()) {
                 done.accept(level);
             } else if (Feature.CONFIRMED_RETIREMENTS.isIn(level.asInt())) {
                 requests.ask(call -> leaderRequests().nodeList(call), done);
             } else {
-                requests.read(CoordinatorState::nodes, done);
+                requests.read(state -> state.nodes(shard -> 0), done);
             }
         });
     }

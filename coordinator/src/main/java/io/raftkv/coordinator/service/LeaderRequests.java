@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * 4 report        text of a report; from feature level 4 on
  * 5 plan          the reply is that to PLAN; from feature level 4 on
  * 6 fit           a command; the reply is OK, or its refusal for lack of room; from feature level 5 on
- * 7 node list     the reply is that to NODE.LIST; from feature level 6 on
+ * 7 node list     the reply is that to NODE.LIST; if all members have feature level 6
  * </pre>
  *
  * <p>Threads: the group's loop.

@@ -76,7 +76,7 @@ public final class CoordinatorMembers {
     }
 
     /** Returns the lowest feature level of a member. */
-    int lowestLevel() {
+    public int lowestLevel() {
         return members.values().stream().mapToInt(Node::level).min().orElse(FeatureLevel.FIRST);
     }
 

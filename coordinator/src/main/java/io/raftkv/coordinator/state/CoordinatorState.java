@@ -204,12 +204,6 @@ public final class CoordinatorState implements StateMachine {
         return NodeRegistry.list(inventory(), data.members, address -> data.shards.mayMoveTo(address, reached));
     }
 
-    /** Returns the processes of {@code raftkv node} below {@link Feature#CONFIRMED_RETIREMENTS}, where only the placements are known. */
-    public RespValue nodes() {
-        Inventory cluster = inventory();
-        return nodes(shard -> cluster.isMoving(shard) ? 0 : cluster.map().version());
-    }
-
     /** Returns the KV servers and their shards as a command would leave them, with no server up. Changes nothing. */
     public Inventory inventoryAfter(Command command) {
         StateData trial = data.copy();

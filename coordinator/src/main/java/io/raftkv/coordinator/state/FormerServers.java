@@ -33,6 +33,10 @@ final class FormerServers {
         }
     }
 
+    Set<String> addresses() {
+        return Collections.unmodifiableSet(versions.keySet());
+    }
+
     /** Returns by shard the last version of the map that gave the shard to an address. */
     Map<Integer, Long> lastVersions(String address) {
         return Collections.unmodifiableMap(versions.getOrDefault(address, Map.of()));

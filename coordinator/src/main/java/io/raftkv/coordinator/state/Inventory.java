@@ -90,26 +90,24 @@ public record Inventory(
 
     /** Returns the present voters of each shard that moves to the servers of a group. */
     public List<Set<Long>> movingTo(int gid) {
-        Set<Long> wanted = idsOf(gid);
+        Set<Long> wanted = group(gid).stream().map(Server::id).collect(Collectors.toSet());
         return shardsOf(gid).stream()
                 .map(shard -> voters.getOrDefault(shard, wanted))
                 .filter(present -> !present.equals(wanted))
                 .toList();
     }
 
-    /** Returns whether the voters of a shard are not the servers of its group. */
-    boolean isMoving(int shard) {
-        return !idsOf(map.gids().get(shard)).equals(voters.get(shard));
-    }
-
-    private Set<Long> idsOf(int gid) {
-        return group(gid).stream().map(Server::id).collect(Collectors.toSet());
-    }
-
     /** Returns whether a move is in progress that a new map without this server would abort, and no move waits for the server. */
     public boolean movesWithout(Server server) {
         List<Set<Long>> moving = movingTo(server.gid());
-        return !moving.isEmpty() && moving.stream().allMatch(present -> present.contains(server.id()));
+        return !moving.isEmpty()
+                && moving.stream().allMatch(present -> present.contains(server.id()))
+                && (server.isUp() || isMajorityUp(group(server.gid())));
+    }
+
+    /** Returns whether enough of these servers are up to end a move to them. */
+    public static boolean isMajorityUp(List<Server> group) {
+        return 2 * group.stream().filter(Server::isUp).count() > group.size();
     }
 
     /** Returns a zone without which servers with these zones have no majority. Servers without a zone count as being apart. */

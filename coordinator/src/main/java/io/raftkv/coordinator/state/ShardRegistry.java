@@ -251,13 +251,18 @@ final class ShardRegistry {
         if (former == null) {
             former = new FormerServers(history);
         }
-        return former.lastVersions(address).entrySet().stream().anyMatch(last -> {
-            int shard = last.getKey();
-            Placement placement = placed.get(shard);
-            return opened.containsKey(shard)
-                    && (placement == null || placement.mapVersion() <= last.getValue())
-                    && reached.applyAsLong(shard) <= last.getValue();
-        });
+        // An address without a server may be an earlier one of this server.
+        return former.addresses().stream()
+                .filter(earlier -> earlier.equals(address) || !servers.containsKey(earlier))
+                .flatMap(earlier -> former.lastVersions(earlier).entrySet().stream())
+                .anyMatch(last -> mayFollow(last.getKey(), last.getValue(), reached));
+    }
+
+    private boolean mayFollow(int shard, long version, IntToLongFunction reached) {
+        Placement placement = placed.get(shard);
+        return opened.containsKey(shard)
+                && (placement == null || placement.mapVersion() <= version)
+                && reached.applyAsLong(shard) <= version;
     }
 
     /** Returns the id of the server at each bound address. */

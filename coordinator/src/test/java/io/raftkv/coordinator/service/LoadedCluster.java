@@ -207,7 +207,7 @@ final class LoadedCluster {
             data.merge(gid, load.bytes(), Long::sum);
             led.computeIfAbsent(10L * gid + shard % SERVERS, server -> new ArrayList<>())
                     .add(new ServerReport.Shard(
-                            shard, seconds, serversOf(gid).boxed().toList(), load, true));
+                            shard, seconds, serversOf(gid).boxed().toList(), load, 0));
         });
         List<ServerReport> reports = new ArrayList<>();
         capacities.forEach((gid, capacity) -> serversOf(gid).forEach(server -> {
@@ -217,7 +217,7 @@ final class LoadedCluster {
             long held = data.getOrDefault(gid, 0L);
             ServerLoad load =
                     new ServerLoad(capacity, held, held, false, 1, (int) (served * random.nextInt(950, 1_050) / CORE));
-            reports.add(new ServerReport(server, HostPort.parse(addressOf(server)), "", shards, load, 0));
+            reports.add(new ServerReport(server, HostPort.parse(addressOf(server)), "", shards, load));
         }));
         return reports;
     }

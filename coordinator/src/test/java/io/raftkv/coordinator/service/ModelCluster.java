@@ -187,7 +187,7 @@ final class ModelCluster {
                     leader.id,
                     HostPort.parse(leader.address),
                     "",
-                    List.of(new ServerReport.Shard(shard, seconds, replying, null, false)));
+                    List.of(new ServerReport.Shard(shard, seconds, replying)));
             planner.add(ServerReport.parse(report.format()));
             SortedMap<Long, Long> replicas = new TreeMap<>();
             voters.get(shard).forEach(id -> replicas.put(id, 1L));

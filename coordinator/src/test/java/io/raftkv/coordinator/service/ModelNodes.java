@@ -61,9 +61,6 @@ final class ModelNodes {
         /** Whether its folder says that it belongs to a cluster. */
         boolean isMember;
 
-        /** Whether it reports an old version of the map. */
-        boolean missesMaps;
-
         private MemoryDisk disk;
         private long serverId;
         private long nodeId;
@@ -296,17 +293,12 @@ final class ModelNodes {
         all.addAll(present);
         List<Long> replying =
                 running(all).stream().map(machine -> machine.serverId).toList();
-        ServerReport.Shard led =
-                new ServerReport.Shard(shard, seconds, replying, null, wanted.equals(voters.get(shard)));
-        for (Machine machine : running(all)) {
-            planner.add(new ServerReport(
-                    machine.serverId,
-                    machine.address.server(),
-                    "",
-                    machine == up.get(0) ? List.of(led) : List.of(),
-                    null,
-                    machine.missesMaps ? 1 : cluster.map().version()));
-        }
+        long reached = wanted.equals(voters.get(shard)) ? cluster.map().version() : 0;
+        planner.add(new ServerReport(
+                up.get(0).serverId,
+                up.get(0).address.server(),
+                "",
+                List.of(new ServerReport.Shard(shard, seconds, replying, null, reached))));
     }
 
     private void place(int shard, long mapVersion) {

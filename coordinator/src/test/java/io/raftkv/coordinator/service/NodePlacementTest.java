@@ -14,6 +14,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the planners do with processes of {@code raftkv node}. */
 class NodePlacementTest {
@@ -129,34 +131,47 @@ class NodePlacementTest {
     }
 
     @Test
-    void aRetirementWaitsForAReplicaThatWouldFollowAnEarlierMap() throws IOException {
+    void aRetirementWaitsForTheShardsOfAnEarlierAddress() throws IOException {
         start("", "", "", "");
         model.areShardsSilent = true;
         regroup(1, 2, 4);
         regroup(1, 2, 3);
+        model.machines.get(3).kill();
         retire(4, NodeGoal.RETIRE);
-
-        model.machines.get(1).missesMaps = true;
-        model.areShardsSilent = false;
-        model.run(30);
+        long id = model.state().inventory().servers().get("10.0.0.4:7379").id();
+        assertThat(model.apply(new Command.BindNode(new Command.BindServer("10.0.0.9:7379", id, FeatureLevel.NEWEST))))
+                .isEqualTo(RespValue.ok());
         assertThat(layout()).isEqualTo("1* 1* 1* 0");
 
-        model.machines.get(1).missesMaps = false;
+        model.areShardsSilent = false;
         model.run(1);
         assertThat(layout()).isEqualTo("1* 1* 1* r");
     }
 
     @Test
-    void withoutReportsARetirementWaitsForThePlacements() throws IOException {
-        start("");
-        model.areShardsSilent = true;
+    void aGroupDoesNotShrinkToNodesWithoutAMajority() throws IOException {
         start("", "", "");
-        retire(2, NodeGoal.RETIRE);
-        assertThat(model.state().nodes().asList(ClusterNode::of).get(1).stage()).isEqualTo(ClusterNode.Stage.RETIRING);
+        model.machines.get(2).kill();
+        retire(2, NodeGoal.RETIRE_BY_FORCE);
+        assertThat(model.plan().steps()).anyMatch(step -> step.reason().endsWith("while 10.0.0.3:7379 is down"));
 
-        model.areShardsSilent = false;
-        model.run(30);
-        assertThat(model.state().nodes().asList(ClusterNode::of).get(1).stage()).isEqualTo(ClusterNode.Stage.RETIRED);
+        retire(3, NodeGoal.RETIRE_BY_FORCE);
+        assertThat(layout()).isEqualTo("1* r r");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aMoveThatNeedsADeadNodeDoesNotKeepItInItsGroup(boolean retires) throws IOException {
+        start("", "", "");
+        model.machines.get(2).kill();
+        regroup(1, 3);
+        start("");
+        if (retires) {
+            retire(3, NodeGoal.RETIRE);
+        } else {
+            model.run(700);
+        }
+        assertThat(model.isWhole()).isTrue();
     }
 
     @Test

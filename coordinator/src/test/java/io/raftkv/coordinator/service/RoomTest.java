@@ -41,11 +41,10 @@ class RoomTest {
     private void report(long id, String address, long capacityMiB, boolean isOnDisk, ShardSize size) {
         ShardLoad load = new ShardLoad(size, 0, ShardLoad.Cut.UNKNOWN, ShardLoad.Cut.UNKNOWN, "");
         List<ServerReport.Shard> led = IntStream.range(0, ModelCluster.SHARDS)
-                .mapToObj(shard -> new ServerReport.Shard(shard, 0, List.of(), load, true))
+                .mapToObj(shard -> new ServerReport.Shard(shard, 0, List.of(), load, 0))
                 .toList();
         ServerLoad own = new ServerLoad(capacityMiB * MIB, 0, 0, isOnDisk, 1, 0);
-        cluster.planner.add(
-                ServerReport.parse(new ServerReport(id, HostPort.parse(address), "", led, own, 0).format()));
+        cluster.planner.add(ServerReport.parse(new ServerReport(id, HostPort.parse(address), "", led, own).format()));
     }
 
     private void report(int server, long capacityMiB, boolean isOnDisk, ShardSize size) {

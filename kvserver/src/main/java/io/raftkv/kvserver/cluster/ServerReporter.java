@@ -8,6 +8,7 @@ import io.raftkv.protocol.ServerLoad;
 import io.raftkv.protocol.ServerReport;
 import io.raftkv.protocol.ShardLoad;
 import io.raftkv.raft.GroupStatus;
+import io.raftkv.raft.MembershipGoal;
 import io.raftkv.raft.ReplicaId;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
@@ -99,13 +100,7 @@ public final class ServerReporter {
 
     /** The result never fails. The next report replaces a lost one. */
     private CompletableFuture<?> send(List<ServerReport.Shard> led, @Nullable ServerLoad load) {
-        ServerReport report = new ServerReport(
-                table.serverId(),
-                table.self(),
-                placement.zone(),
-                led,
-                load,
-                table.state().map().version());
+        ServerReport report = new ServerReport(table.serverId(), table.self(), placement.zone(), led, load);
         return coordinator.call("SERVER.REPORT", report.format()).exceptionally(failure -> {
             LOG.debug("the coordinator has not received a report: {}", failure.getMessage());
             return RespValue.nil();
@@ -118,8 +113,9 @@ public final class ServerReporter {
                 .filter(member -> !status.silent().contains(member))
                 .map(ReplicaId::server)
                 .toList();
-        boolean isInPlace = status.configurationIndex() <= status.commitIndex()
-                && table.state().goal(group.shard()).isReached(status.configuration());
-        return new ServerReport.Shard(group.shard(), status.term(), replying, load, isInPlace);
+        MembershipGoal goal = table.state().goal(group.shard());
+        boolean isReached =
+                status.configurationIndex() <= status.commitIndex() && goal.isReached(status.configuration());
+        return new ServerReport.Shard(group.shard(), status.term(), replying, load, isReached ? goal.version() : 0);
     }
 }

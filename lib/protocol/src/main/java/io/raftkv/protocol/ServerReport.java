@@ -17,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  * @param zone empty for none
  * @param led the shards that the server leads
  * @param load null if the server has not measured it
- * @param mapVersion of the shard map that the server follows; 0 from earlier releases
  */
 @Internal
 public record ServerReport(
@@ -25,8 +24,7 @@ public record ServerReport(
         HostPort address,
         String zone,
         List<Shard> led,
-        @Nullable ServerLoad load,
-        long mapVersion) {
+        @Nullable ServerLoad load) {
     /** The level of {@link Feature#ZONES}. */
     public static final int LEVEL = Feature.LEVEL_OF_0_3;
 
@@ -38,23 +36,28 @@ public record ServerReport(
      *
      * @param replying the ids of the servers whose replicas reply to the leader, and its own
      * @param load null if the leader has not measured it
-     * @param isInPlace whether the members are the servers of the leader's map, and no change of them is under way
+     * @param reachedVersion of the leader's map, if the members are its servers and no change is under way; else 0
      */
     public record Shard(
             int number,
             long term,
             List<Long> replying,
             @Nullable ShardLoad load,
-            boolean isInPlace) {
+            long reachedVersion) {
         public Shard {
             replying = List.copyOf(replying);
+        }
+
+        /** Creates a shard without a load and a version. */
+        public Shard(int number, long term, List<Long> replying) {
+            this(number, term, replying, null, 0);
         }
 
         private static Shard of(RespValue reply) {
             List<RespValue> row = reply.asRow(3);
             ShardLoad load = row.size() == 3 || row.get(3).isNull() ? null : ShardLoad.of(row.get(3));
-            boolean isInPlace = row.size() > 4 && row.get(4).asLong() != 0;
-            return new Shard(row.get(0).asInt(), row.get(1).asLong(), row.get(2).asList(ServerId::of), load, isInPlace);
+            long reached = row.size() > 4 ? row.get(4).asLong() : 0;
+            return new Shard(row.get(0).asInt(), row.get(1).asLong(), row.get(2).asList(ServerId::of), load, reached);
         }
 
         private RespValue toReply() {
@@ -63,7 +66,7 @@ public record ServerReport(
                     RespValue.integer(term),
                     RespValue.array(replying.stream().map(ServerId::toReply).toList()),
                     load == null ? RespValue.nil() : load.toReply(),
-                    RespValue.integer(isInPlace ? 1 : 0));
+                    RespValue.integer(reachedVersion));
         }
     }
 
@@ -71,9 +74,9 @@ public record ServerReport(
         led = List.copyOf(led);
     }
 
-    /** Creates a report without a load and a map. */
+    /** Creates a report without a load. */
     public ServerReport(long server, HostPort address, String zone, List<Shard> led) {
-        this(server, address, zone, led, null, 0);
+        this(server, address, zone, led, null);
     }
 
     /**
@@ -88,8 +91,7 @@ public record ServerReport(
                 HostPort.parse(fields.get("address").asText()),
                 fields.get("zone").asText(),
                 fields.list("led", Shard::of),
-                fields.get("load").isNull() ? null : ServerLoad.of(fields.get("load")),
-                fields.get("map").isNull() ? 0 : fields.get("map").asLong());
+                fields.get("load").isNull() ? null : ServerLoad.of(fields.get("load")));
     }
 
     /** Returns the text that {@link #parse} reads: a map in RESP3. */
@@ -100,7 +102,6 @@ public record ServerReport(
                 .add("zone", zone)
                 .add("led", led, Shard::toReply)
                 .add("load", load == null ? RespValue.nil() : load.toReply())
-                .add("map", mapVersion)
                 .toReply();
         return new String(map.toBytes(), StandardCharsets.UTF_8);
     }

@@ -14,13 +14,12 @@ class ServerReportTest {
     void readsBackWithAndWithoutLoads() {
         ShardLoad load =
                 new ShardLoad(1L << 40, 9, new ShardLoad.Cut(7, 48, "slot 3"), ShardLoad.Cut.UNKNOWN, "a\\xff");
-        List<ServerReport.Shard> led = List.of(
-                new ServerReport.Shard(1, 2, List.of(5L), load, true),
-                new ServerReport.Shard(3, 4, List.of(), null, false));
+        List<ServerReport.Shard> led =
+                List.of(new ServerReport.Shard(1, 2, List.of(5L), load, 6), new ServerReport.Shard(3, 4, List.of()));
         HostPort address = HostPort.parse(":1");
 
         assertThat(List.of(
-                        new ServerReport(5, address, "a", led, new ServerLoad(1L << 41, 2, 3, true, 4, 5), 6),
+                        new ServerReport(5, address, "a", led, new ServerLoad(1L << 41, 2, 3, true, 4, 5)),
                         new ServerReport(5, address, "", led)))
                 .allSatisfy(report ->
                         assertThat(ServerReport.parse(report.format())).isEqualTo(report));
@@ -39,7 +38,6 @@ class ServerReportTest {
 
         ServerReport report = ServerReport.parse(new String(fields.toBytes(), StandardCharsets.UTF_8));
 
-        assertThat(report.mapVersion()).isZero();
-        assertThat(report.led()).containsExactly(new ServerReport.Shard(1, 2, List.of(), null, false));
+        assertThat(report.led()).containsExactly(new ServerReport.Shard(1, 2, List.of(), null, 0));
     }
 }
