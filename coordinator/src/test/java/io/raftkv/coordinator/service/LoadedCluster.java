@@ -207,7 +207,7 @@ final class LoadedCluster {
             data.merge(gid, load.bytes(), Long::sum);
             led.computeIfAbsent(10L * gid + shard % SERVERS, server -> new ArrayList<>())
                     .add(new ServerReport.Shard(
-                            shard, seconds, serversOf(gid).boxed().toList(), load, 0));
+                            shard, seconds, serversOf(gid).boxed().toList(), load));
         });
         List<ServerReport> reports = new ArrayList<>();
         capacities.forEach((gid, capacity) -> serversOf(gid).forEach(server -> {

@@ -41,7 +41,7 @@ class RoomTest {
     private void report(long id, String address, long capacityMiB, boolean isOnDisk, ShardSize size) {
         ShardLoad load = new ShardLoad(size, 0, ShardLoad.Cut.UNKNOWN, ShardLoad.Cut.UNKNOWN, "");
         List<ServerReport.Shard> led = IntStream.range(0, ModelCluster.SHARDS)
-                .mapToObj(shard -> new ServerReport.Shard(shard, 0, List.of(), load, 0))
+                .mapToObj(shard -> new ServerReport.Shard(shard, 0, List.of(), load))
                 .toList();
         ServerLoad own = new ServerLoad(capacityMiB * MIB, 0, 0, isOnDisk, 1, 0);
         cluster.planner.add(ServerReport.parse(new ServerReport(id, HostPort.parse(address), "", led, own).format()));

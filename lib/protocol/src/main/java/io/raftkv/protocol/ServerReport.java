@@ -48,6 +48,11 @@ public record ServerReport(
             replying = List.copyOf(replying);
         }
 
+        /** Creates a shard without a version. */
+        public Shard(int number, long term, List<Long> replying, @Nullable ShardLoad load) {
+            this(number, term, replying, load, 0);
+        }
+
         /** Creates a shard without a load and a version. */
         public Shard(int number, long term, List<Long> replying) {
             this(number, term, replying, null, 0);
