@@ -2,11 +2,12 @@ package io.raftkv.coordinator.state;
 
 import io.raftkv.protocol.ShardMap;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
@@ -15,20 +16,20 @@ import java.util.stream.Collectors;
  * <p>Threads: immutable.
  */
 final class FormerServers {
-    private final Map<String, Map<Integer, Long>> versions = new HashMap<>();
+    private final Map<String, Map<Integer, Long>> versions = new TreeMap<>();
 
     /** @param history the maps by version */
     FormerServers(NavigableMap<Long, ShardMap> history) {
         Set<String> present = history.lastEntry().getValue().groups().values().stream()
                 .flatMap(List::stream)
                 .map(Names::normalAddress)
-                .collect(Collectors.toSet());
-        Map<String, String> normal = new HashMap<>(); // A thousand maps may repeat the same addresses.
+                .collect(Collectors.toCollection(TreeSet::new));
+        Map<String, String> normal = new TreeMap<>(); // A thousand maps may repeat the same addresses.
         for (ShardMap map : history.values()) {
             map.shardsByGroup().forEach((gid, shards) -> map.groups().getOrDefault(gid, List.of()).stream()
                     .map(given -> normal.computeIfAbsent(given, Names::normalAddress))
                     .filter(address -> !present.contains(address))
-                    .map(address -> versions.computeIfAbsent(address, first -> new HashMap<>()))
+                    .map(address -> versions.computeIfAbsent(address, first -> new TreeMap<>()))
                     .forEach(last -> shards.forEach(shard -> last.put(shard, map.version()))));
         }
     }
