@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.raft.sim.Report;
 import io.raftkv.raft.sim.Simulator;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -23,5 +25,13 @@ class ExpirySimulationTest {
             assertThat(report.leaderChanges()).isGreaterThan(5L * report.runs());
             assertThat(report.snapshotInstalls()).isPositive();
         }
+    }
+
+    /** In this seed, the clocks are behind the cluster time, and a leader steps down before it serves a confirmed {@code PTTL}. */
+    @Test
+    void aFormerLeaderReadsByItsOwnTime() {
+        Report report = Simulator.of(() -> new ExpiryWorkload(false), ExpirySimulationTest.class)
+                .run(List.of(60L));
+        assertThat(report.leaderChanges()).isPositive();
     }
 }

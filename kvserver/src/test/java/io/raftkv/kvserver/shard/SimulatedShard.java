@@ -247,7 +247,9 @@ final class SimulatedShard implements Service<SimulatedShard.Sent> {
                 default -> {}
             }
         }
-        completion.succeeded(new Executed(reply, fromMs, group.clusterTimeMs()));
+        long nowMs = group.clusterTimeMs();
+        // Only the time of a leader never goes back. A former leader serves its confirmed reads by its own estimate.
+        completion.succeeded(new Executed(reply, group.isLeader() ? fromMs : Math.min(fromMs, nowMs), nowMs));
     }
 
     private interface Method {
