@@ -326,10 +326,20 @@ public final class Processes implements AutoCloseable {
     public void awaitAnswer(int port) {
         boolean isCoordinator = coordinatorPorts.contains(port);
         patiently()
+                .failFast(() -> assertRunning(port))
                 .until(() -> isCoordinator
                         ? !ask(port, "COORD.INFO").asMap().get("leader").isNull()
                         : ask(port, "RKV.STATUS").asList().stream()
                                 .noneMatch(row -> row.asMap().get("leader").isNull()));
+    }
+
+    /** Fails with the end of the log, which is deleted with the folder of the test. */
+    private void assertRunning(int port) {
+        if (!isRunning(port)) {
+            String log = output(port);
+            throw new AssertionError(
+                    "the process at port " + port + " has ended:\n" + log.substring(Math.max(0, log.length() - 4_000)));
+        }
     }
 
     public boolean isRunning(int port) {
