@@ -14,6 +14,8 @@ import io.raftkv.testkit.OwnThread;
 import io.raftkv.testkit.Patience;
 import java.io.FilenameFilter;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -27,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -183,6 +186,55 @@ class MovesTest {
         startServers(0, 1, 2);
         assertAllThere(0);
         assertAllThere(2);
+    }
+
+    /** The log of the server has dropped its replicas. Their snapshots remain, and so do the placements that name the server. */
+    @Test
+    void aServerStartsAfterAKillDuringTheDeletionOfItsReplicas() throws Exception {
+        startServers(0, 2);
+        join(1, 0);
+        awaitInPlace();
+        write(0);
+        join(2, 2);
+        control.leave(List.of(1));
+        awaitInPlace();
+        assertThat(clients.ask(cluster.address(2), "BGSAVE").isError()).isFalse();
+        Path folder = root.resolve("server2");
+        await().ignoreException(UncheckedIOException.class)
+                .until(() -> snapshots(folder).size() >= SHARDS);
+        long id = cluster.server(2).id();
+        await().untilAsserted(() -> assertThat(
+                        cluster.server(2).table().state().placements().values())
+                .hasSize(SHARDS)
+                .allMatch(placement -> placement.voters().containsKey(id)));
+        stopServer(2);
+        Map<Path, byte[]> remains = new TreeMap<>();
+        remains.put(folder.resolve("cluster"), Files.readAllBytes(folder.resolve("cluster")));
+        for (Path snapshot : snapshots(folder)) {
+            remains.put(snapshot, Files.readAllBytes(snapshot));
+        }
+        startServers(2);
+        join(1, 0);
+        control.leave(List.of(2));
+        awaitInPlace();
+        await().ignoreException(UncheckedIOException.class)
+                .until(() -> snapshots(folder).isEmpty());
+        stopServer(2);
+        for (Map.Entry<Path, byte[]> file : remains.entrySet()) {
+            Files.write(file.getKey(), file.getValue());
+        }
+
+        startServers(2);
+
+        assertThat(copies(2)).isEmpty();
+        assertThat(snapshots(folder)).isEmpty();
+        assertAllThere(0);
+    }
+
+    private static List<Path> snapshots(Path folder) throws IOException {
+        try (Stream<Path> files = Files.walk(folder)) {
+            return files.filter(file -> file.toString().endsWith(".snap")).toList();
+        }
     }
 
     /** The client counts at one server, while its shard moves from this server to others. */

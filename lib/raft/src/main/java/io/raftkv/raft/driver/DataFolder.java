@@ -137,6 +137,18 @@ final class DataFolder implements RollbackGuard.Folder {
         return log;
     }
 
+    /**
+     * Deletes the snapshots of replicas that the log has dropped. The process may have ended between those two steps. Must be
+     * called before any group is opened.
+     */
+    void finishDrops() throws IOException {
+        for (long groupId : snapshots.named()) {
+            if (log.dropped(groupId) > 0 && !recovered.containsKey(groupId)) {
+                snapshots.dropGroup(groupId);
+            }
+        }
+    }
+
     SharedLog log() {
         return log;
     }

@@ -157,6 +157,7 @@ public final class RaftNode implements AutoCloseable {
         DataFolder folder = DataFolder.open(options);
         RaftNode node;
         try {
+            folder.finishDrops();
             node = new RaftNode(options, folder);
         } catch (Throwable e) {
             try {

@@ -157,10 +157,6 @@ final class ReplicaOpener {
             throw new IOException("the folder holds replica " + new ReplicaId(self.server(), incarnation) + " of group "
                     + groupId + ", not " + self + "; if the group has removed that replica, drop it first");
         }
-        if (found == null && log.dropped(groupId) > 0) {
-            // The process may have ended before all snapshots of the dropped replica were deleted.
-            folder.snapshots().dropGroup(groupId);
-        }
     }
 
     private @Nullable ReplicaDriver remove(long groupId) {

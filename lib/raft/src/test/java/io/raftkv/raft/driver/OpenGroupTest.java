@@ -155,6 +155,30 @@ class OpenGroupTest {
         assertThat(nodes.failures).isEmpty();
     }
 
+    @Test
+    void aStartFinishesAnInterruptedDrop() throws IOException {
+        SimDisk disk = new SimDisk(1);
+        Node first = nodes.new Node(1, disk, RaftObserver.NONE);
+        long kept = GROUP + 1;
+        for (long group : List.of(GROUP, kept)) {
+            first.open(group, new Text(), 1);
+            nodes.append(List.of(first), group, "old");
+            first.group(group).takeSnapshot(new ManualNodes.Outcome());
+            nodes.until("it has a snapshot", () -> first.group(group).status().snapshotIndex() > 0);
+        }
+        disk.failNext(SimDisk.Operation.DELETE, 1);
+        CompletionStage<Void> dropped = first.node.dropGroup(GROUP);
+        nodes.until("the deletion fails", () -> dropped.toCompletableFuture().isCompletedExceptionally());
+        first.die();
+        disk.kill();
+
+        Node next = nodes.new Node(1, disk, RaftObserver.NONE);
+
+        assertThat(next.node.groupsOnDisk()).containsExactly(kept);
+        assertThat(next.node.snapshotBytesOnDisk(GROUP)).isZero();
+        assertThat(next.node.snapshotBytesOnDisk(kept)).isPositive();
+    }
+
     /** The mark of the lost replica does not concern its replacement. */
     @Test
     void aReplacementOfALostReplicaCanBeClosedAndDropped() throws IOException {
