@@ -13,8 +13,8 @@ import java.util.concurrent.TimeUnit;
  * <p>The clock of a voter whose messages have not arrived since this server started counts as late. A leader has received
  * the votes of a majority, so cluster time is then the earliest of the known clocks, at worst.
  *
- * <p>Cluster time never goes back. If the clocks do, it goes on at half speed until they have caught up. If it stood
- * still, no key would expire meanwhile.
+ * <p>The cluster time of a leader never goes back. If the clocks do, it goes on at half speed until they have caught up. If it
+ * stood still, no key would expire meanwhile.
  *
  * <p>Threads: the group's event loop, except {@link #publishedMs}.
  */
