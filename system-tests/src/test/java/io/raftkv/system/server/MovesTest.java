@@ -201,7 +201,11 @@ class MovesTest {
         assertThat(clients.ask(cluster.address(2), "BGSAVE").isError()).isFalse();
         Path folder = root.resolve("server2");
         await().ignoreException(UncheckedIOException.class)
-                .until(() -> snapshots(folder).size() >= SHARDS);
+                .until(() -> snapshots(folder).stream()
+                                .map(Path::getParent)
+                                .distinct()
+                                .count()
+                        == SHARDS);
         long id = cluster.server(2).id();
         await().untilAsserted(() -> assertThat(
                         cluster.server(2).table().state().placements().values())

@@ -143,7 +143,8 @@ final class DataFolder implements RollbackGuard.Folder {
      */
     void finishDrops() throws IOException {
         for (long groupId : snapshots.named()) {
-            if (log.dropped(groupId) > 0 && !recovered.containsKey(groupId)) {
+            // After damage, only a recovery mark may show a later replica.
+            if (log.dropped(groupId) > 0 && !recovered.containsKey(groupId) && incarnation(groupId) == 0) {
                 snapshots.dropGroup(groupId);
             }
         }

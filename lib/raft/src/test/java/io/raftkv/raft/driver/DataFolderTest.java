@@ -7,11 +7,13 @@ import io.raftkv.raft.core.HardState;
 import io.raftkv.raft.core.RaftCore;
 import io.raftkv.raft.core.SnapshotMeta;
 import io.raftkv.raft.log.LogException;
+import io.raftkv.raft.repair.RecoveryMarks;
 import io.raftkv.raft.sim.world.SimDisk;
 import io.raftkv.raft.snapshot.SnapshotException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -58,6 +60,22 @@ class DataFolderTest {
                 .isFalse();
         assertThat(later.recover(2, 1, null, files.machine).recovered().isIncomplete())
                 .isTrue();
+    }
+
+    /** A start was killed while it set a damaged log aside. The remaining files end with the drop of the earlier replica. */
+    @Test
+    void anEarlierDropKeepsTheSnapshotOfAMarkedReplica() throws IOException {
+        DataFolder folder = files.open();
+        folder.createReplica(1, 1);
+        folder.log().dropGroup(1, () -> {});
+        folder.snapshots().write(1, SnapshotMeta.beginning(FolderFixture.GENESIS), out -> {});
+        new RecoveryMarks(files.disk).mark(Map.of(1L, 2L), "the log is damaged");
+
+        DataFolder again = files.open();
+        again.finishDrops();
+
+        assertThat(again.log().dropped(1)).isEqualTo(1);
+        assertThat(again.snapshots().groups()).containsExactly(1L);
     }
 
     /** The mark may be deleted late, because the executor is busy with a snapshot. */
