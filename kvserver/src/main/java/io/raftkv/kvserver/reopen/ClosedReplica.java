@@ -36,12 +36,21 @@ final class ClosedReplica {
      * @param reachableBytes what would be free if eviction removed all it can, at best
      * @param lastResortBytes what a replica can take before it is closed again
      */
-    record Room(long freeBytes, long reachableBytes, long lastResortBytes) {}
+    record Room(long freeBytes, long reachableBytes, long lastResortBytes) {
+        long evictableBytes() {
+            return reachableBytes - freeBytes;
+        }
+    }
 
     /** A lower bound of the heap that the snapshot and the log need. */
     private long neededBytes;
+    /** The commit index when the replica was closed. The entry that did not fit is no later. */
+    private long closedIndex;
 
     private long wantedBytes;
+    /** Whether the replica gets its room from the whole heap, see {@link #keptBytes}. */
+    private boolean isLastResort;
+
     private long pauseNanos = FIRST_PAUSE_NANOS;
     private long dueNanos;
     private long openedNanos;
@@ -52,9 +61,11 @@ final class ClosedReplica {
     private long smallSince = -1;
 
     /** Notes that the replica was closed when it had {@code heapBytes}. */
-    void closed(long heapBytes, long nowNanos) {
+    void closed(long heapBytes, long commitIndex, long nowNanos) {
         isOpen = false;
+        isLastResort = false;
         neededBytes = heapBytes;
+        closedIndex = commitIndex;
         smallSince = -1;
         pause(nowNanos);
     }
@@ -89,6 +100,18 @@ final class ClosedReplica {
         return isOpen && nowNanos - openedNanos < PATIENCE_NANOS ? Math.max(0, wantedBytes - heapBytes) : 0;
     }
 
+    /**
+     * Returns the heap that eviction must keep free for a shard that is down, whatever {@code maxmemory} is. A cache would fill that room
+     * again, so it is kept until the replica has applied the entry that closed it.
+     *
+     * @param dataBytes the lasting memory that the replica has now
+     */
+    long keptBytes(long dataBytes, long applied, long commitIndex, long nowNanos) {
+        boolean isPatient = applied < commitIndex || nowNanos - openedNanos < PATIENCE_NANOS;
+        boolean isWaiting = !isOpen || applied < closedIndex && isPatient;
+        return isLastResort && isWaiting ? Math.max(0, wantedBytes - dataBytes) : 0;
+    }
+
     /** @param leader asks the other servers; returns null if the shard may need this replica */
     Action next(Room room, Supplier<@Nullable LeaderCopy> leader, long nowNanos) {
         if (nowNanos - dueNanos < 0) {
@@ -96,34 +119,44 @@ final class ClosedReplica {
         }
         long own = withMargin(neededBytes);
         wantedBytes = own;
+        isLastResort = false;
         if (own <= room.freeBytes()) {
             return Action.OPEN;
         }
         LeaderCopy copy = leader.get();
-        long other = copy == null ? own : withMargin(copy.heapBytes());
-        if (copy != null && other <= room.freeBytes()) {
+        if (copy == null) {
+            smallSince = -1;
+            return lastResort(room, nowNanos);
+        }
+        long other = withMargin(copy.heapBytes());
+        if (other <= room.freeBytes()) {
             wantedBytes = other;
             smallSince = smallSince < 0 ? copy.applied() : smallSince;
             return copy.snapshot() >= smallSince ? Action.DISCARD : Action.ASK_FOR_SNAPSHOT;
         }
         smallSince = -1;
         wantedBytes = own <= room.reachableBytes() ? own : other;
-        Action action = wantedBytes <= room.reachableBytes() ? evict(nowNanos) : Action.WAIT;
-        // Passing work may have closed it, and its shard is down without it.
-        return action == Action.WAIT && copy == null && neededBytes <= room.lastResortBytes() ? Action.OPEN : action;
+        return wantedBytes <= room.reachableBytes() && mayEvict(nowNanos) ? Action.EVICT : Action.WAIT;
+    }
+
+    /** A long write may have closed the replica. It needs its memory only for a moment, and may need more than the data may have. */
+    private Action lastResort(Room room, long nowNanos) {
+        long lacking = neededBytes - room.lastResortBytes();
+        isLastResort = lacking <= 0 || lacking <= room.evictableBytes() && mayEvict(nowNanos);
+        return lacking <= 0 ? Action.OPEN : Action.WAIT;
     }
 
     /** Gives up for a while if too few keys may be evicted, because the cache stays empty meanwhile. */
-    private Action evict(long nowNanos) {
+    private boolean mayEvict(long nowNanos) {
         if (!isEvicting) {
             isEvicting = true;
             evictsSinceNanos = nowNanos;
         } else if (nowNanos - evictsSinceNanos > PATIENCE_NANOS) {
             pauseNanos = Math.max(pauseNanos, 2 * PATIENCE_NANOS);
             pause(nowNanos);
-            return Action.WAIT;
+            return false;
         }
-        return Action.EVICT;
+        return true;
     }
 
     private static long withMargin(long bytes) {

@@ -6,6 +6,7 @@ import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.ledger.Ledger;
+import io.raftkv.raft.GroupStatus;
 import java.io.IOException;
 import java.util.Map;
 import java.util.TreeMap;
@@ -55,6 +56,8 @@ public final class ClosedReplicas {
     private final Map<Integer, ClosedReplica> replicas = new TreeMap<>();
 
     private final ServerMemory.Demand demand;
+    /** See {@link ClosedReplica#keptBytes}. */
+    private final ServerMemory.Demand keptRoom;
     /** What the opened replicas have yet to load. Their peers have these data, so no write that this server leads may take the room. */
     private final AtomicLong expectedBytes = new AtomicLong();
 
@@ -67,6 +70,7 @@ public final class ClosedReplicas {
         this.opener = opener;
         this.onFailure = onFailure;
         this.demand = memory.demand(0);
+        this.keptRoom = memory.demandHeap(0);
     }
 
     /** Notes that a replica was closed. */
@@ -84,6 +88,7 @@ public final class ClosedReplicas {
     private void roundOrFail() {
         try {
             round(System.nanoTime());
+            keepRoom();
         } catch (IOException | Error e) {
             onFailure.accept(e);
         } catch (RuntimeException e) {
@@ -147,7 +152,7 @@ public final class ClosedReplicas {
             ClosedReplica known = replicas.get(group.shard());
             if (group.isClosedForMemory() && (known == null || known.isOpen())) {
                 replicas.computeIfAbsent(group.shard(), shard -> new ClosedReplica())
-                        .closed(group.neededBytes(), nowNanos);
+                        .closed(group.neededBytes(), group.group().status().commitIndex(), nowNanos);
             } else if (known != null) {
                 expected += known.expectedBytes(group.heapBytes(), nowNanos);
             }
@@ -163,9 +168,23 @@ public final class ClosedReplicas {
         return new ClosedReplica.Room(limit - memory.dataBytes(), limit, lastResort);
     }
 
+    private void keepRoom() {
+        long kept = 0;
+        for (ShardGroup group : table.groups()) {
+            ClosedReplica replica = replicas.get(group.shard());
+            if (replica != null) {
+                GroupStatus status = group.group().status();
+                kept += replica.keptBytes(
+                        group.dataBytes(), status.lastApplied(), status.commitIndex(), System.nanoTime());
+            }
+        }
+        keptRoom.resize(kept);
+    }
+
     private void open(ClosedReplica replica, ShardGroup group, @Nullable String discard) throws IOException {
         // The data count while they are loaded. With the demand, they would count twice.
         demand.resize(0);
+        keepRoom();
         expectedBytes.addAndGet(replica.wantedBytes());
         try {
             opener.reopen(group, discard);

@@ -93,6 +93,11 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
         count(engineBytes(), freeSlots.bytes(), oldPages.bytes());
     }
 
+    /** Returns the lasting memory, without what the present long write has added. */
+    public synchronized long dataBytes() {
+        return data.bytes() + feed.bytes() + rest.bytes();
+    }
+
     public synchronized long engineBytes() {
         return data.bytes() + feed.bytes() + growth.bytes();
     }

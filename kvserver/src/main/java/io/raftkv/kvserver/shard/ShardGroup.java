@@ -412,6 +412,11 @@ public final class ShardGroup {
         return failure != null && failure.lacksMemory();
     }
 
+    /** See {@link ShardStateMachine#dataBytes}. Threads: any. */
+    public long dataBytes() {
+        return state.dataBytes();
+    }
+
     /** See {@link ShardStateMachine#neededBytes}. Threads: any. */
     public long neededBytes() {
         return state.neededBytes();

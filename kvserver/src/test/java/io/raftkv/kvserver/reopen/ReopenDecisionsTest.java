@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class ReopenDecisionsTest {
     private static final long SECOND = 1_000_000_000;
+    private static final LeaderCopy SERVED = new LeaderCopy("a", 800, 70, 70);
 
     private final ClosedReplica replica = new ClosedReplica();
 
@@ -21,18 +22,17 @@ class ReopenDecisionsTest {
 
     @Test
     void aReplicaOpensOnlyWithAMargin() {
-        replica.closed(800, 0);
+        replica.closed(800, 60, 0);
         assertThat(next(849, 849, null, 5)).isEqualTo(Action.WAIT);
         assertThat(next(850, 850, null, 6)).isEqualTo(Action.OPEN);
     }
 
     @Test
     void aReplicaThatItsShardNeedsOpensWithoutAMargin() {
-        replica.closed(800, 0);
-        LeaderCopy served = new LeaderCopy("a", 800, 70, 70);
+        replica.closed(800, 60, 0);
         assertThat(replica.next(new Room(0, 0, 799), () -> null, 5 * SECOND)).isEqualTo(Action.WAIT);
-        assertThat(replica.next(new Room(0, 0, 800), () -> served, 5 * SECOND)).isEqualTo(Action.WAIT);
-        assertThat(replica.next(new Room(0, 850, 800), () -> null, 5 * SECOND)).isEqualTo(Action.EVICT);
+        assertThat(replica.next(new Room(0, 0, 800), () -> SERVED, 5 * SECOND)).isEqualTo(Action.WAIT);
+        assertThat(replica.next(new Room(0, 850, 800), () -> null, 5 * SECOND)).isEqualTo(Action.OPEN);
         assertThat(replica.next(new Room(0, 0, 800), () -> null, 5 * SECOND)).isEqualTo(Action.OPEN);
 
         replica.opened(5 * SECOND);
@@ -41,13 +41,13 @@ class ReopenDecisionsTest {
 
     @Test
     void aReplicaThatIsClosedEachTimeOpensEverMoreRarely() {
-        replica.closed(800, 0);
+        replica.closed(800, 60, 0);
         int attempts = 0;
         for (long second = 0; second < 3_600; second++) {
             if (next(850, 850, null, second) == Action.OPEN) {
                 attempts++;
                 replica.opened(second * SECOND);
-                replica.closed(800, second * SECOND);
+                replica.closed(800, 60, second * SECOND);
             }
         }
         assertThat(attempts).isBetween(10, 15);
@@ -55,18 +55,57 @@ class ReopenDecisionsTest {
 
     @Test
     void aCacheEvictsOnlyIfThatCanSufficeAndNotForEver() {
-        replica.closed(800, 0);
-        assertThat(next(0, 849, null, 5)).isEqualTo(Action.WAIT);
-        assertThat(next(0, 850, null, 6)).isEqualTo(Action.EVICT);
+        replica.closed(800, 60, 0);
+        assertThat(next(0, 849, SERVED, 5)).isEqualTo(Action.WAIT);
+        assertThat(next(0, 850, SERVED, 6)).isEqualTo(Action.EVICT);
         assertThat(replica.wantedBytes()).isEqualTo(850);
-        assertThat(next(0, 850, null, 40)).isEqualTo(Action.WAIT);
-        assertThat(next(0, 850, null, 90)).isEqualTo(Action.WAIT);
-        assertThat(next(0, 850, null, 100)).isEqualTo(Action.EVICT);
+        assertThat(next(0, 850, SERVED, 40)).isEqualTo(Action.WAIT);
+        assertThat(next(0, 850, SERVED, 90)).isEqualTo(Action.WAIT);
+        assertThat(next(0, 850, SERVED, 100)).isEqualTo(Action.EVICT);
+    }
+
+    @Test
+    void aCacheEvictsBeyondItsLimitOnlyForAShardThatIsDownAndNotForEver() {
+        replica.closed(800, 60, 0);
+        Room full = new Room(100, 700, 200);
+        assertThat(keptWhileClosed(full, SERVED, 5)).isZero();
+        assertThat(keptWhileClosed(new Room(100, 700, 199), null, 5)).isZero();
+        assertThat(keptWhileClosed(full, null, 6)).isEqualTo(850);
+        assertThat(keptWhileClosed(full, null, 40)).isZero();
+        assertThat(keptWhileClosed(full, null, 90)).isZero();
+        assertThat(keptWhileClosed(full, null, 100)).isEqualTo(850);
+    }
+
+    private long keptWhileClosed(Room room, LeaderCopy copy, long second) {
+        assertThat(replica.next(room, () -> copy, second * SECOND)).isEqualTo(Action.WAIT);
+        return replica.keptBytes(0, 57, 60, second * SECOND);
+    }
+
+    @Test
+    void thatRoomIsKeptUntilTheEntryThatDidNotFitIsApplied() {
+        replica.closed(800, 60, 0);
+        assertThat(replica.next(new Room(0, 0, 800), () -> null, 5 * SECOND)).isEqualTo(Action.OPEN);
+        assertThat(replica.keptBytes(0, 57, 60, 5 * SECOND)).as("it loads").isEqualTo(850);
+        replica.opened(5 * SECOND);
+
+        assertThat(replica.keptBytes(200, 50, 50, 6 * SECOND)).as("an election").isEqualTo(650);
+        assertThat(replica.keptBytes(200, 50, 50, 40 * SECOND)).as("no leader").isZero();
+        assertThat(replica.keptBytes(200, 59, 61, 600 * SECOND))
+                .as("a long write")
+                .isEqualTo(650);
+        assertThat(replica.keptBytes(200, 60, 61, 6 * SECOND)).isZero();
+
+        replica.closed(800, 70, 10 * SECOND);
+        assertThat(replica.keptBytes(0, 60, 70, 10 * SECOND)).as("a pause").isZero();
+        assertThat(next(850, 850, null, 20)).isEqualTo(Action.OPEN);
+        assertThat(replica.keptBytes(0, 60, 70, 20 * SECOND))
+                .as("within the limit")
+                .isZero();
     }
 
     @Test
     void aReplicaGivesUpItsStateOnlyForASmallSnapshot() {
-        replica.closed(800, 0);
+        replica.closed(800, 60, 0);
         assertThat(next(500, 500, new LeaderCopy("a", 500, 70, 70), 5)).isEqualTo(Action.WAIT);
         assertThat(next(500, 500, new LeaderCopy("a", 100, 80, 70), 6)).isEqualTo(Action.ASK_FOR_SNAPSHOT);
         assertThat(next(500, 500, new LeaderCopy("a", 100, 95, 90), 7)).isEqualTo(Action.DISCARD);

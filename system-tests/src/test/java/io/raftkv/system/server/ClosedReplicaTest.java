@@ -23,6 +23,11 @@ class ClosedReplicaTest {
     private static final long LARGE = 256 << 20;
     private static final long SMALL = 16 << 20;
     private static final String VALUE = "x".repeat(250_000);
+    private static final String LARGE_SCRIPT = """
+            local parts = {}
+            for i = 1, 100 do parts[i] = string.rep('x', 250000) end
+            return redis.call('append', KEYS[1], parts[1])
+            """;
 
     private final RoutingClient client = new RoutingClient();
 
@@ -57,6 +62,33 @@ class ClosedReplicaTest {
             empty(server, 0, 24);
             await().until(() -> state(server, 1).equals("serving"));
             assertAllIsThere(server, 1, 24);
+        }
+    }
+
+    /** The script needs more than maxmemory, and the server must run it again. */
+    @Test
+    @Tag("full")
+    void aBusyCacheMakesRoomForALongWriteOfAShardThatIsDown() throws Exception {
+        try (TestCluster cluster = FixedShards.cluster(folder, 1, 2)) {
+            HostPort server = cluster.address(0);
+            cluster.startWithHeap(0, 2 * LARGE); // With less, a snapshot would follow the script.
+            cache(server, 120);
+            fill(server, 1, 2);
+            client.ask(server, "BGSAVE");
+            await().until(() -> row(server, 0).get("snapshot").asLong() > 0);
+            assertThat(client.call(server, "EVAL", LARGE_SCRIPT, "1", key(1, 2)))
+                    .isEqualTo(RespValue.integer(VALUE.length()));
+            restart(cluster, 0, 4 * SMALL);
+            await().until(() -> state(server, 1).startsWith("closed: "));
+
+            assertThat(client.ask(server, "CONFIG", "SET", "maxmemory", "30mb", "maxmemory-policy", "volatile-lru"))
+                    .isEqualTo(RespValue.ok());
+
+            await().until(() -> {
+                cache(server, 120);
+                return state(server, 1).equals("serving");
+            });
+            assertAllIsThere(server, 1, 3);
         }
     }
 
@@ -176,6 +208,14 @@ class ClosedReplicaTest {
     private void fill(HostPort server, int shard, int keys) throws Exception {
         for (int i = 0; i < keys; i++) {
             assertThat(client.call(server, "SET", key(shard, i), VALUE)).isEqualTo(RespValue.ok());
+        }
+    }
+
+    /** Writes keys with a deadline to shard 0. A cache may refuse them while it evicts. */
+    private void cache(HostPort server, int keys) throws Exception {
+        for (int i = 0; i < keys; i++) {
+            assertThat(client.call(server, "SET", key(0, i), VALUE, "EX", "3600"))
+                    .matches(reply -> !reply.isError() || reply.errorMessage().startsWith("OOM "));
         }
     }
 

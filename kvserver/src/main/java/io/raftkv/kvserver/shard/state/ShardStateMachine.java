@@ -321,6 +321,11 @@ public final class ShardStateMachine implements BoundedResults {
         return new StateDoesNotFit(String.valueOf(cause.getMessage()));
     }
 
+    /** See {@link ReplicaRoom#dataBytes}. Threads: any. */
+    public long dataBytes() {
+        return memory.room().dataBytes();
+    }
+
     /** Returns the heap that this state had when it did not fit any more; 0 while it is open. Threads: any. */
     public long neededBytes() {
         return neededBytes;
