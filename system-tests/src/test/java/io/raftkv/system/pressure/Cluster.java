@@ -44,7 +44,7 @@ final class Cluster implements AutoCloseable {
             Path.of(System.getProperty("pressure.home", Build.PRESENT.home().toString())));
 
     private static final Path LOGS = Path.of("target", "pressure").toAbsolutePath();
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    static final Duration PATIENCE = Duration.ofSeconds(90);
     private static final int LOG_LINES = 15;
 
     private final Setup setup;

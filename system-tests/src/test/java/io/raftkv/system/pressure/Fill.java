@@ -54,6 +54,7 @@ final class Fill {
     private boolean writeBatch() throws IOException {
         int number = nextBatch++;
         Place place = new Place(cluster.group().get(0), number % 4 == 0 ? Place.FILLED : Place.CLUSTER, "f" + number);
+        long deadline = System.nanoTime() + Cluster.PATIENCE.toNanos();
         try (Connection connection = place.connect()) {
             for (int i = 0; i < BATCH_KEYS; i++) {
                 connection.send("SET", place.key(i), VALUE);
@@ -62,6 +63,10 @@ final class Fill {
             boolean hasRoom = true;
             for (int i = 0; i < BATCH_KEYS; i++) {
                 if (connection.read() instanceof RespValue.Error error) {
+                    // Without a leader, each of these writes waits for a minute.
+                    if (System.nanoTime() - deadline > 0) {
+                        throw new IOException(error.toString());
+                    }
                     hasRoom &= !error.code().equals("OOM");
                 } else {
                     batch.keys.add(place.key(i));
