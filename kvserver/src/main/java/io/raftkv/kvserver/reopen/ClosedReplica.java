@@ -109,7 +109,7 @@ final class ClosedReplica {
     long keptBytes(long dataBytes, long applied, long commitIndex, long nowNanos) {
         boolean isPatient = applied < commitIndex || nowNanos - openedNanos < PATIENCE_NANOS;
         boolean isWaiting = !isOpen || applied < closedIndex && isPatient;
-        return isLastResort && isWaiting ? Math.max(0, wantedBytes - dataBytes) : 0;
+        return isLastResort && isWaiting ? Math.max(0, ampleBytes() - dataBytes) : 0;
     }
 
     /** @param leader asks the other servers; returns null if the shard may need this replica */
@@ -139,11 +139,18 @@ final class ClosedReplica {
         return wantedBytes <= room.reachableBytes() && mayEvict(nowNanos) ? Action.EVICT : Action.WAIT;
     }
 
-    /** A long write may have closed the replica. It needs its memory only for a moment, and may need more than the data may have. */
+    /** A long write may have closed the replica, and may need more for a moment than the data may have. So it gets the whole heap. */
     private Action lastResort(Room room, long nowNanos) {
         long lacking = neededBytes - room.lastResortBytes();
-        isLastResort = lacking <= 0 || lacking <= room.evictableBytes() && mayEvict(nowNanos);
-        return lacking <= 0 ? Action.OPEN : Action.WAIT;
+        boolean gainsMuch = room.lastResortBytes() < ampleBytes() && room.evictableBytes() > neededBytes / MARGIN_PART;
+        boolean evicts = (lacking > 0 ? lacking <= room.evictableBytes() : gainsMuch) && mayEvict(nowNanos);
+        isLastResort = evicts || lacking <= 0;
+        return !evicts && lacking <= 0 ? Action.OPEN : Action.WAIT;
+    }
+
+    /** The need is only a lower bound. With half as much again, a shard that is down needs few attempts. */
+    private long ampleBytes() {
+        return neededBytes + neededBytes / 2;
     }
 
     /** Gives up for a while if too few keys may be evicted, because the cache stays empty meanwhile. */

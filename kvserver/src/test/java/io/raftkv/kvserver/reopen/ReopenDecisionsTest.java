@@ -32,11 +32,18 @@ class ReopenDecisionsTest {
         replica.closed(800, 60, 0);
         assertThat(replica.next(new Room(0, 0, 799), () -> null, 5 * SECOND)).isEqualTo(Action.WAIT);
         assertThat(replica.next(new Room(0, 0, 800), () -> SERVED, 5 * SECOND)).isEqualTo(Action.WAIT);
-        assertThat(replica.next(new Room(0, 850, 800), () -> null, 5 * SECOND)).isEqualTo(Action.OPEN);
-        assertThat(replica.next(new Room(0, 0, 800), () -> null, 5 * SECOND)).isEqualTo(Action.OPEN);
+        assertThat(keptWhileClosed(new Room(0, 850, 800), null, 5))
+                .as("a cache evicts first")
+                .isEqualTo(1_200);
+        assertThat(replica.next(new Room(400, 850, 1_200), () -> null, 5 * SECOND))
+                .isEqualTo(Action.OPEN);
+        assertThat(replica.next(new Room(0, 50, 800), () -> null, 5 * SECOND)).isEqualTo(Action.OPEN);
+        assertThat(replica.next(new Room(0, 850, 800), () -> null, 40 * SECOND))
+                .as("in vain")
+                .isEqualTo(Action.OPEN);
 
-        replica.opened(5 * SECOND);
-        assertThat(replica.expectedBytes(300, 6 * SECOND)).isEqualTo(550);
+        replica.opened(40 * SECOND);
+        assertThat(replica.expectedBytes(300, 41 * SECOND)).isEqualTo(550);
     }
 
     @Test
@@ -70,10 +77,10 @@ class ReopenDecisionsTest {
         Room full = new Room(100, 700, 200);
         assertThat(keptWhileClosed(full, SERVED, 5)).isZero();
         assertThat(keptWhileClosed(new Room(100, 700, 199), null, 5)).isZero();
-        assertThat(keptWhileClosed(full, null, 6)).isEqualTo(850);
+        assertThat(keptWhileClosed(full, null, 6)).isEqualTo(1_200);
         assertThat(keptWhileClosed(full, null, 40)).isZero();
         assertThat(keptWhileClosed(full, null, 90)).isZero();
-        assertThat(keptWhileClosed(full, null, 100)).isEqualTo(850);
+        assertThat(keptWhileClosed(full, null, 100)).isEqualTo(1_200);
     }
 
     private long keptWhileClosed(Room room, LeaderCopy copy, long second) {
@@ -85,14 +92,14 @@ class ReopenDecisionsTest {
     void thatRoomIsKeptUntilTheEntryThatDidNotFitIsApplied() {
         replica.closed(800, 60, 0);
         assertThat(replica.next(new Room(0, 0, 800), () -> null, 5 * SECOND)).isEqualTo(Action.OPEN);
-        assertThat(replica.keptBytes(0, 57, 60, 5 * SECOND)).as("it loads").isEqualTo(850);
+        assertThat(replica.keptBytes(0, 57, 60, 5 * SECOND)).as("it loads").isEqualTo(1_200);
         replica.opened(5 * SECOND);
 
-        assertThat(replica.keptBytes(200, 50, 50, 6 * SECOND)).as("an election").isEqualTo(650);
+        assertThat(replica.keptBytes(200, 50, 50, 6 * SECOND)).as("an election").isEqualTo(1_000);
         assertThat(replica.keptBytes(200, 50, 50, 40 * SECOND)).as("no leader").isZero();
         assertThat(replica.keptBytes(200, 59, 61, 600 * SECOND))
                 .as("a long write")
-                .isEqualTo(650);
+                .isEqualTo(1_000);
         assertThat(replica.keptBytes(200, 60, 61, 6 * SECOND)).isZero();
 
         replica.closed(800, 70, 10 * SECOND);
