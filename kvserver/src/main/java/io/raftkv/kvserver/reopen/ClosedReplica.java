@@ -48,11 +48,14 @@ final class ClosedReplica {
     private long closedIndex;
 
     private long wantedBytes;
-    /** Whether the replica gets its room from the whole heap, see {@link #keptBytes}. */
-    private boolean isLastResort;
+    /** Half as much again as the largest need. That is only a lower bound, and a shard that is down should need few attempts. */
+    private long ampleBytes;
+    /** See {@link #keptBytes}. */
+    private boolean keepsRoom;
 
     private long pauseNanos = FIRST_PAUSE_NANOS;
     private long dueNanos;
+    private long decidedNanos;
     private long openedNanos;
     private boolean isOpen;
     private boolean isEvicting;
@@ -63,8 +66,9 @@ final class ClosedReplica {
     /** Notes that the replica was closed when it had {@code heapBytes}. */
     void closed(long heapBytes, long commitIndex, long nowNanos) {
         isOpen = false;
-        isLastResort = false;
+        keepsRoom = false;
         neededBytes = heapBytes;
+        ampleBytes = Math.max(ampleBytes, heapBytes + heapBytes / 2);
         closedIndex = commitIndex;
         smallSince = -1;
         pause(nowNanos);
@@ -101,15 +105,16 @@ final class ClosedReplica {
     }
 
     /**
-     * Returns the heap that eviction must keep free for a shard that is down, whatever {@code maxmemory} is. A cache would fill that room
-     * again, so it is kept until the replica has applied the entry that closed it.
+     * Returns the heap that eviction must keep free for a shard that may be down, whatever {@code maxmemory} is. A cache would fill that
+     * room again, so it is kept until the replica has applied the entry that closed it. It ends earlier if no leader comes.
      *
      * @param dataBytes the lasting memory that the replica has now
      */
     long keptBytes(long dataBytes, long applied, long commitIndex, long nowNanos) {
-        boolean isPatient = applied < commitIndex || nowNanos - openedNanos < PATIENCE_NANOS;
-        boolean isWaiting = !isOpen || applied < closedIndex && isPatient;
-        return isLastResort && isWaiting ? Math.max(0, ampleBytes() - dataBytes) : 0;
+        boolean isBehind = !isOpen || applied < closedIndex;
+        boolean isApplying = isOpen && applied < commitIndex;
+        boolean isRecent = nowNanos - (isOpen ? openedNanos : decidedNanos) < PATIENCE_NANOS;
+        return keepsRoom && isBehind && (isApplying || isRecent) ? Math.max(0, ampleBytes - dataBytes) : 0;
     }
 
     /** @param leader asks the other servers; returns null if the shard may need this replica */
@@ -119,14 +124,15 @@ final class ClosedReplica {
         }
         long own = withMargin(neededBytes);
         wantedBytes = own;
-        isLastResort = false;
-        if (own <= room.freeBytes()) {
-            return Action.OPEN;
-        }
+        decidedNanos = nowNanos;
         LeaderCopy copy = leader.get();
         if (copy == null) {
             smallSince = -1;
-            return lastResort(room, nowNanos);
+            return nextWithWholeHeap(room, nowNanos);
+        }
+        keepsRoom = false;
+        if (own <= room.freeBytes()) {
+            return Action.OPEN;
         }
         long other = withMargin(copy.heapBytes());
         if (other <= room.freeBytes()) {
@@ -139,18 +145,16 @@ final class ClosedReplica {
         return wantedBytes <= room.reachableBytes() && mayEvict(nowNanos) ? Action.EVICT : Action.WAIT;
     }
 
-    /** A long write may have closed the replica, and may need more for a moment than the data may have. So it gets the whole heap. */
-    private Action lastResort(Room room, long nowNanos) {
-        long lacking = neededBytes - room.lastResortBytes();
-        boolean gainsMuch = room.lastResortBytes() < ampleBytes() && room.evictableBytes() > neededBytes / MARGIN_PART;
-        boolean evicts = (lacking > 0 ? lacking <= room.evictableBytes() : gainsMuch) && mayEvict(nowNanos);
-        isLastResort = evicts || lacking <= 0;
-        return !evicts && lacking <= 0 ? Action.OPEN : Action.WAIT;
-    }
-
-    /** The need is only a lower bound. With half as much again, a shard that is down needs few attempts. */
-    private long ampleBytes() {
-        return neededBytes + neededBytes / 2;
+    /** A long write may have closed the replica, and may need more for a moment than the data may have. See {@link #keptBytes}. */
+    private Action nextWithWholeHeap(Room room, long nowNanos) {
+        long available = Math.max(room.lastResortBytes(), room.freeBytes());
+        boolean fits = neededBytes <= available;
+        boolean evictionHelps = fits
+                ? available < ampleBytes && room.evictableBytes() > neededBytes / MARGIN_PART
+                : neededBytes <= available + room.evictableBytes();
+        boolean evicts = evictionHelps && mayEvict(nowNanos);
+        keepsRoom = fits || evicts;
+        return fits && !evicts ? Action.OPEN : Action.WAIT;
     }
 
     /** Gives up for a while if too few keys may be evicted, because the cache stays empty meanwhile. */

@@ -179,12 +179,13 @@ public final class ClosedReplicas {
             }
         }
         keptRoom.resize(kept);
+        memory.cache().setUrgent(kept > 0);
     }
 
     private void open(ClosedReplica replica, ShardGroup group, @Nullable String discard) throws IOException {
-        // The data count while they are loaded. With the demand, they would count twice.
-        demand.resize(0);
         keepRoom();
+        // The data count while they are loaded. With this demand, they would count twice against maxmemory.
+        demand.resize(0);
         expectedBytes.addAndGet(replica.wantedBytes());
         try {
             opener.reopen(group, discard);

@@ -37,6 +37,7 @@ public final class CacheBudget {
     private volatile EvictionSettings settings = EvictionSettings.NONE;
     private volatile IntSupplier level = FeatureLevel::own;
     private volatile boolean isOnDisk;
+    private volatile boolean isUrgent;
 
     /** As clients number it; -1 for none. */
     private int sharedDatabase = -1;
@@ -162,9 +163,15 @@ public final class CacheBudget {
         scores.await(shortage, scale, worth, nowNanos);
     }
 
+    /** States whether no shard may wait for one with worse keys. A replica that needs the room to catch up can evict none of its own. */
+    public void setUrgent(boolean next) {
+        isUrgent = next;
+    }
+
     /** Returns the most that a key of a shard may be worth, to be evicted before those of the other shards. */
     public long barFor(Shortage shortage, Scale scale) {
-        ShardScores.Lowest lowest = comparesShards() && scale != Scale.NONE ? scores.lowest(shortage, scale) : null;
+        ShardScores.Lowest lowest =
+                comparesShards() && scale != Scale.NONE && !isUrgent ? scores.lowest(shortage, scale) : null;
         return lowest == null ? Long.MAX_VALUE : lowest.worth();
     }
 

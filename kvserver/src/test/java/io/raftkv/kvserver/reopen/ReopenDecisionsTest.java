@@ -23,8 +23,8 @@ class ReopenDecisionsTest {
     @Test
     void aReplicaOpensOnlyWithAMargin() {
         replica.closed(800, 60, 0);
-        assertThat(next(849, 849, null, 5)).isEqualTo(Action.WAIT);
-        assertThat(next(850, 850, null, 6)).isEqualTo(Action.OPEN);
+        assertThat(next(849, 849, SERVED, 5)).isEqualTo(Action.WAIT);
+        assertThat(next(850, 850, SERVED, 6)).isEqualTo(Action.OPEN);
     }
 
     @Test
@@ -83,6 +83,17 @@ class ReopenDecisionsTest {
         assertThat(keptWhileClosed(full, null, 100)).isEqualTo(1_200);
     }
 
+    @Test
+    void theRoomIsAlsoKeptIfTheKnownNeedFitsAndDoesNotShrinkWithIt() {
+        replica.closed(800, 60, 0);
+        replica.closed(300, 60, 0);
+        assertThat(next(850, 850, null, 5)).isEqualTo(Action.OPEN);
+        assertThat(replica.keptBytes(0, 57, 60, 5 * SECOND)).isEqualTo(1_200);
+        assertThat(replica.keptBytes(0, 57, 60, 40 * SECOND))
+                .as("no further decision")
+                .isZero();
+    }
+
     private long keptWhileClosed(Room room, LeaderCopy copy, long second) {
         assertThat(replica.next(room, () -> copy, second * SECOND)).isEqualTo(Action.WAIT);
         return replica.keptBytes(0, 57, 60, second * SECOND);
@@ -104,9 +115,9 @@ class ReopenDecisionsTest {
 
         replica.closed(800, 70, 10 * SECOND);
         assertThat(replica.keptBytes(0, 60, 70, 10 * SECOND)).as("a pause").isZero();
-        assertThat(next(850, 850, null, 20)).isEqualTo(Action.OPEN);
+        assertThat(next(850, 850, SERVED, 20)).isEqualTo(Action.OPEN);
         assertThat(replica.keptBytes(0, 60, 70, 20 * SECOND))
-                .as("within the limit")
+                .as("the shard is served")
                 .isZero();
     }
 

@@ -74,8 +74,12 @@ class ClosedReplicaTest {
             cluster.startWithHeap(0, 2 * LARGE); // With less, a snapshot would follow the script.
             cache(server, 120);
             fill(server, 1, 2);
+            // With a key that may be evicted, the other shard would wait for this one.
+            assertThat(client.call(server, "SET", key(1, 3), VALUE, "EX", "3600"))
+                    .isEqualTo(RespValue.ok());
             client.ask(server, "BGSAVE");
-            await().until(() -> row(server, 0).get("snapshot").asLong() > 0);
+            await().until(() -> row(server, 0).get("snapshot").asLong() > 0
+                    && row(server, 1).get("snapshot").asLong() > 0);
             assertThat(client.call(server, "EVAL", LARGE_SCRIPT, "1", key(1, 2)))
                     .isEqualTo(RespValue.integer(VALUE.length()));
             restart(cluster, 0, 4 * SMALL);
