@@ -17,7 +17,6 @@ import io.raftkv.kvserver.pubsub.Subscriptions.Kind;
 import io.raftkv.kvserver.pubsub.TrackedClient;
 import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.shard.delivery.PipelineOrder;
-import io.raftkv.kvserver.shard.request.BlockingCall;
 import io.raftkv.kvserver.shard.request.DatabaseKey;
 import io.raftkv.ledger.Account;
 import io.raftkv.protocol.Feature;
@@ -191,9 +190,23 @@ public final class ClientState implements MeasuredClient {
             @Override
             public void send(RespValue value) {
                 blocking = null;
-                result.send(value);
+                if (value.isNull() && order.hasStoppedWaiting()) {
+                    endEarly(reply);
+                } else {
+                    result.send(value);
+                }
             }
         };
+    }
+
+    /** Ends a command that may wait no longer, and has taken nothing. Null would tell the client that its time is over. See ADR 11. */
+    private void endEarly(Reply reply) {
+        if (port == Port.CLUSTER && !order.hasInputEnded()) {
+            reply.error("CLUSTERDOWN the command was not executed, because this server stops");
+        } else {
+            reply.connection().closeAfterReplies();
+            reply.inOrder(reply::none);
+        }
     }
 
     /** Returns the database of the next command, which may be a part of a transaction. */
@@ -372,10 +385,5 @@ public final class ClientState implements MeasuredClient {
     @Override
     public boolean dropsWrites() {
         return dropsWrites;
-    }
-
-    /** Ends each command that waits for its keys, now or later, as if its time were over. */
-    public void stopWaiting() {
-        order.stopWaiting(BlockingCall.TIMED_OUT);
     }
 }

@@ -275,26 +275,23 @@ public final class KvHandler implements RespHandler {
      */
     @Override
     public void inputEnded(RespConnection connection) {
-        if (waits(connection)) {
+        if (pause.holds(connection)) {
             connection.close();
         } else {
             ClientState.of(connection).order.inputEnded(connection);
         }
     }
 
-    private boolean waits(RespConnection connection) {
-        return ClientState.of(connection).order.isBlocked() || pause.holds(connection);
-    }
-
     /** Another server repeats its requests itself, and its blocked commands must end at once. */
     @Override
     public boolean finishesPipeline(RespConnection connection) {
-        return ClientState.of(connection).forwarded == null && !waits(connection);
+        ClientState client = ClientState.of(connection);
+        return client.forwarded == null && !client.order.isBlocked() && !pause.holds(connection);
     }
 
     @Override
     public void serverCloses(RespConnection connection) {
-        ClientState.of(connection).stopWaiting();
+        ClientState.orderOf(connection).stopWaiting();
         tools.shutdown().serverCloses(connection);
     }
 

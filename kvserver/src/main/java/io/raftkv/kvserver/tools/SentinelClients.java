@@ -34,7 +34,7 @@ record SentinelClients(ServerActivity activity) implements Sentinel.Clients {
     public void reconnect() {
         forEach(Set.of(Port.PLAIN), (connection, client) -> {
             connection.closeAfterReplies();
-            client.stopWaiting();
+            client.order.stopWaiting();
         });
     }
 

@@ -292,11 +292,4 @@ class BlockingCommandsTest {
         assertThat(get(first)).isEqualTo(popped("l", "a"));
         assertThat(get(second)).isEqualTo(popped("l", "b"));
     }
-
-    @Test
-    void aServerThatStopsEndsTheWaiting() throws Exception {
-        CompletableFuture<RespValue> pop = block("BLPOP l 0");
-        server.stopServing();
-        assertThat(get(pop).isNull()).isTrue();
-    }
 }

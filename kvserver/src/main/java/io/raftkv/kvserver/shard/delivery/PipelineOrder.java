@@ -45,8 +45,7 @@ public final class PipelineOrder {
     private @Nullable Item barrier;
 
     private boolean draining;
-    /** What commands get in place of waiting for their keys; null to let them wait. */
-    private @Nullable RespValue endOfWaiting;
+    private boolean hasStoppedWaiting;
     /** Null until the input of the connection has ended. */
     private @Nullable RespConnection ending;
     /** The routes of the items that run, and of those that are submitted now. */
@@ -208,16 +207,31 @@ public final class PipelineOrder {
         return barrier != null && barrier.endWaiting(end);
     }
 
-    /** Lets no command of this connection wait for its keys any more. Each such command gets {@code end} instead, now or later. */
-    public void stopWaiting(RespValue end) {
-        endOfWaiting = end;
-        endWaiting(end);
+    /** Lets no command of this connection wait for its keys any more. Each such command gets null instead, now or later. */
+    public void stopWaiting() {
+        hasStoppedWaiting = true;
+        endWaiting(BlockingCall.TIMED_OUT);
     }
 
-    /** From now on, a blocking command does not wait. If the client has left, it ends the pipeline and takes nothing. */
+    /** Returns whether null from a blocking command may mean that it could not wait, and not that its time is over. */
+    public boolean hasStoppedWaiting() {
+        return hasStoppedWaiting;
+    }
+
+    /**
+     * From now on, a blocking command does not wait, because its client is probably gone. One that runs ends the pipeline, but still sends
+     * what it is taking just now. If the client has left, a later one ends the pipeline and takes nothing.
+     */
     public void inputEnded(RespConnection connection) {
         ending = connection;
-        stopWaiting(BlockingCall.TIMED_OUT);
+        if (isBlocked()) {
+            connection.closeAfterReplies();
+        }
+        stopWaiting();
+    }
+
+    public boolean hasInputEnded() {
+        return ending != null;
     }
 
     /** Abandons the waiting items, because the client has disconnected. */
@@ -282,8 +296,8 @@ public final class PipelineOrder {
         markRunning(item, item.isWrite() ? KeyConflicts.WRITE : KeyConflicts.READ);
         barrier = item.isBarrier() ? item : barrier;
         item.start();
-        if (endOfWaiting != null) {
-            item.endWaiting(endOfWaiting);
+        if (hasStoppedWaiting) {
+            item.endWaiting(BlockingCall.TIMED_OUT);
         }
     }
 

@@ -1,0 +1,156 @@
+package io.raftkv.kvserver.service;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftkv.kvserver.shard.FakeGroup;
+import io.raftkv.testkit.Patience;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A command that may wait no longer must not reply null, which means that its time is over. */
+class EndOfWaitingTest {
+    private static final List<String> WAITS = List.of(
+            "BLPOP l 0",
+            "BRPOP l 1000",
+            "BLMOVE l {l}m LEFT LEFT 0",
+            "BLMPOP 0 1 l LEFT",
+            "BZPOPMIN z 0",
+            "XREAD BLOCK 0 STREAMS s $");
+
+    private final List<Socket> sockets = new ArrayList<>();
+    private FakeServer server;
+    private FakeGroup group;
+
+    @BeforeEach
+    void start() throws Exception {
+        server = new FakeServer(1);
+        group = server.groups.get(0);
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        for (Socket socket : sockets) {
+            socket.close();
+        }
+        server.close();
+    }
+
+    private Socket send(int port, String... commands) throws IOException {
+        Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
+        sockets.add(socket);
+        socket.setSoTimeout((int) Patience.LIMIT.toMillis());
+        socket.getOutputStream().write((String.join("\r\n", commands) + "\r\n").getBytes(US_ASCII));
+        return socket;
+    }
+
+    private int port(boolean isPlain) {
+        return isPlain ? server.plainPort() : server.port();
+    }
+
+    private static String rest(Socket socket) throws IOException {
+        return new String(socket.getInputStream().readAllBytes(), US_ASCII);
+    }
+
+    private static void until(Callable<Boolean> condition) {
+        await().pollInterval(Duration.ofMillis(1)).until(condition);
+    }
+
+    private void awaitBlocked(int count) {
+        until(() -> server.table.group(0).blockedRequests() == count);
+    }
+
+    /** Lets a client wait in each of the commands, between two others. */
+    private void block(int port) throws IOException {
+        for (String wait : WAITS) {
+            send(port, "PING", wait, "PING");
+        }
+        awaitBlocked(WAITS.size());
+    }
+
+    @Test
+    void aServerThatStopsClosesThePlainPortWithoutReplies() throws Exception {
+        block(server.plainPort());
+        server.stopServing();
+        for (Socket socket : sockets) {
+            assertThat(rest(socket)).isEqualTo("+PONG\r\n");
+        }
+    }
+
+    @Test
+    void aServerThatStopsLetsClusterClientsRepeatTheirCommands() throws Exception {
+        block(server.port());
+        server.stopServing();
+        for (Socket socket : sockets) {
+            assertThat(rest(socket)).matches("\\+PONG\r\n-CLUSTERDOWN .* not executed.*\r\n");
+        }
+    }
+
+    @Test
+    void theClientOfAnotherServerWaitsOnWhenTheLeaderStops() throws Exception {
+        try (FakeServer other = FakeServer.forwardingTo(server)) {
+            final Socket worker = send(other.plainPort(), "BLPOP l 0");
+            awaitBlocked(1);
+            server.stopServing();
+            other.groups.get(0).lead(FakeGroup.SELF, 3, true);
+            until(() -> other.table.group(0).blockedRequests() == 1);
+            assertThat(worker.getInputStream().available()).isZero();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theEndOfTheInputEndsAPipelineWhereItWouldWait(boolean isPlain) throws Exception {
+        for (String wait : WAITS) {
+            Socket socket = send(port(isPlain), "SET a 1", wait, "SET a 2");
+            socket.shutdownOutput();
+            assertThat(rest(socket)).as(wait).isEqualTo("+OK\r\n");
+            assertThat(rest(halfClosed(port(isPlain), "GET a"))).as(wait).isEqualTo("$1\r\n1\r\n");
+        }
+        awaitBlocked(0);
+    }
+
+    private Socket halfClosed(int port, String command) throws IOException {
+        Socket socket = send(port, command);
+        socket.shutdownOutput();
+        return socket;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anElementThatIsBeingTakenArrivesAfterTheEndOfTheInput(boolean isPlain) throws Exception {
+        int port = port(isPlain);
+        // The first pop opens the session of the plain port, so that the next proposal is the second pop.
+        Socket worker = send(port, "RPUSH l a b", "BLPOP l 0");
+        String first = ":2\r\n" + popped("a");
+        assertThat(worker.getInputStream().readNBytes(first.length()))
+                .asString(US_ASCII)
+                .isEqualTo(first);
+        group.keepBack();
+        int before = group.proposals();
+        worker.getOutputStream().write("BLPOP l 0\r\n".getBytes(US_ASCII));
+        until(() -> group.proposals() > before);
+
+        worker.shutdownOutput();
+        for (int loop = 0; loop < 2; loop++) { // Lets each loop look at its sockets.
+            assertThat(rest(halfClosed(port, "PING"))).isEqualTo("+PONG\r\n");
+        }
+        group.release();
+        assertThat(rest(worker)).isEqualTo(popped("b"));
+    }
+
+    private static String popped(String letter) {
+        return "*2\r\n$1\r\nl\r\n$1\r\n" + letter + "\r\n";
+    }
+}
