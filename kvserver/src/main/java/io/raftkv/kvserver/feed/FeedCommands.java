@@ -107,7 +107,8 @@ public final class FeedCommands {
             done.run();
             connection.resumeInput();
         });
-        ClientState.orderOf(connection).barrier(reply::nil, work, mayWait ? call::endWaiting : null);
+        ClientState.orderOf(connection)
+                .barrier(() -> reply.inOrder(reply::none), work, mayWait ? call::endWaiting : null);
     }
 
     private FeedFilter filter(RespConnection connection, ChangesRequest request) {

@@ -97,7 +97,7 @@ abstract class LeaderCall extends RetriedCall {
     }
 
     /** Returns whether the client of a reply has disconnected. */
-    static boolean hasGone(Reply reply) {
+    private static boolean hasGone(Reply reply) {
         MeasuredClient client = reply.connection().<@Nullable MeasuredClient>attachment();
         return client != null && client.isClosed();
     }
@@ -162,10 +162,11 @@ abstract class LeaderCall extends RetriedCall {
     @Override
     protected void gaveUp(RaftException failure) {
         boolean hasNoReply = failure instanceof RaftException.OutcomeUnknown;
+        boolean isLate = hasNoReply && !reply.connection().hasClientLeft();
         done(RespValue.error((hasNoReply && work.get().isWrite()
                         ? "UNKNOWN the write may have been applied, or may still be: "
                         : "TRYAGAIN the command was not executed: ")
-                + (hasNoReply ? "the leader has not replied within " + timeoutMs + " ms" : failure.getMessage())));
+                + (isLate ? "the leader has not replied within " + timeoutMs + " ms" : failure.getMessage())));
     }
 
     /** Executes work that may be executed twice. */

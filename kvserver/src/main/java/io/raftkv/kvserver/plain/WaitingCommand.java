@@ -97,7 +97,7 @@ public final class WaitingCommand {
             return;
         }
         end = value;
-        link.endWaiting(id, LeaderCall.hasGone(reply) || reply.connection().hasClientLeft());
+        link.endWaiting(id, reply.connection().hasClientLeft());
         if (attempt == null) {
             finish(value);
         } else if (isWrite && attempt.mayBeDone()) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftkv.kvserver.shard.FakeGroup;
+import io.raftkv.raft.RaftException;
 import io.raftkv.testkit.Patience;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -13,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -111,43 +113,85 @@ class EndOfWaitingTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void theEndOfTheInputEndsAPipelineWhereItWouldWait(boolean isPlain) throws Exception {
+    void theEndOfTheInputEndsAPipelineAtABlockingCommand(boolean isPlain) throws Exception {
         for (String wait : WAITS) {
             Socket socket = send(port(isPlain), "SET a 1", wait, "SET a 2");
             socket.shutdownOutput();
             assertThat(rest(socket)).as(wait).isEqualTo("+OK\r\n");
-            assertThat(rest(halfClosed(port(isPlain), "GET a"))).as(wait).isEqualTo("$1\r\n1\r\n");
+            assertThat(call(port(isPlain), "GET a")).as(wait).isEqualTo("$1\r\n1\r\n");
         }
         awaitBlocked(0);
     }
 
-    private Socket halfClosed(int port, String command) throws IOException {
-        Socket socket = send(port, command);
-        socket.shutdownOutput();
-        return socket;
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aPopThatHasNotBegunAtTheEndOfTheInputTakesNothing(boolean isPlain) throws Exception {
+        int port = port(isPlain);
+        Socket worker = workerBeforeOneElement(port);
+        group.keepBack();
+        propose(worker, "SET a 1\r\nBLPOP l 0");
+        endInput(worker);
+        group.release();
+        assertThat(rest(worker)).isEqualTo("+OK\r\n");
+        assertThat(call(port, "LLEN l")).isEqualTo(":1\r\n");
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void anElementThatIsBeingTakenArrivesAfterTheEndOfTheInput(boolean isPlain) throws Exception {
-        int port = port(isPlain);
-        // The first pop opens the session of the plain port, so that the next proposal is the second pop.
-        Socket worker = send(port, "RPUSH l a b", "BLPOP l 0");
-        String first = ":2\r\n" + popped("a");
-        assertThat(worker.getInputStream().readNBytes(first.length()))
-                .asString(US_ASCII)
-                .isEqualTo(first);
+        Socket worker = workerBeforeOneElement(port(isPlain));
         group.keepBack();
-        int before = group.proposals();
-        worker.getOutputStream().write("BLPOP l 0\r\n".getBytes(US_ASCII));
-        until(() -> group.proposals() > before);
-
-        worker.shutdownOutput();
-        for (int loop = 0; loop < 2; loop++) { // Lets each loop look at its sockets.
-            assertThat(rest(halfClosed(port, "PING"))).isEqualTo("+PONG\r\n");
-        }
+        propose(worker, "BLPOP l 0");
+        endInput(worker);
         group.release();
         assertThat(rest(worker)).isEqualTo(popped("b"));
+    }
+
+    /** The next leader could have an element that came after the worker had left. */
+    @Test
+    void aPopIsNotRepeatedAfterTheEndOfTheInput() throws Exception {
+        Socket worker = workerBeforeOneElement(server.plainPort());
+        CompletableFuture<Void> attempted = new CompletableFuture<>();
+        group.failWith(() -> {
+            attempted.complete(null);
+            return new RaftException.OutcomeUnknown("the leader is lost");
+        });
+        worker.getOutputStream().write("BLPOP l 0\r\n".getBytes(US_ASCII));
+        Patience.get(attempted);
+        endInput(worker);
+        group.failWith(null);
+        assertThat(rest(worker)).doesNotContain("*", " ms");
+        assertThat(call(server.plainPort(), "LLEN l")).isEqualTo(":1\r\n");
+    }
+
+    /** The first pop opens the session of the plain port, so that the next pop is the next proposal. */
+    private Socket workerBeforeOneElement(int port) throws IOException {
+        Socket worker = send(port, "RPUSH l a b", "BLPOP l 0");
+        String replies = ":2\r\n" + popped("a");
+        assertThat(worker.getInputStream().readNBytes(replies.length()))
+                .asString(US_ASCII)
+                .isEqualTo(replies);
+        return worker;
+    }
+
+    private void propose(Socket socket, String commands) throws IOException {
+        int before = group.proposals();
+        socket.getOutputStream().write((commands + "\r\n").getBytes(US_ASCII));
+        until(() -> group.proposals() > before);
+    }
+
+    /** Closes the output, and lets both loops of the server look at their sockets. */
+    private void endInput(Socket socket) throws IOException {
+        socket.shutdownOutput();
+        for (int i = 0; i < 4; i++) {
+            assertThat(call(socket.getPort(), "PING")).isEqualTo("+PONG\r\n");
+        }
+    }
+
+    private String call(int port, String command) throws IOException {
+        Socket socket = send(port, command);
+        socket.shutdownOutput();
+        return rest(socket);
     }
 
     private static String popped(String letter) {

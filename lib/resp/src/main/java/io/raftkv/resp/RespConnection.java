@@ -114,7 +114,7 @@ public interface RespConnection {
     }
 
     /**
-     * Returns whether the socket is closed, or the client has closed its output and its pipeline has stalled. Then a reply would probably be lost.
+     * Returns whether the socket is closed, or the client has closed its output. Then a reply would probably be lost.
      * Threads: the connection's loop.
      */
     default boolean hasClientLeft() {

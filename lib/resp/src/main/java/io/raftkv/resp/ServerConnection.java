@@ -171,8 +171,7 @@ final class ServerConnection implements RespConnection {
 
     @Override
     public boolean hasClientLeft() {
-        return !channel.isOpen()
-                || channel instanceof DuplexChannel duplex && duplex.isInputShutdown() && rest.hasStalled();
+        return !channel.isOpen() || channel instanceof DuplexChannel duplex && duplex.isInputShutdown();
     }
 
     boolean takesCommands() {

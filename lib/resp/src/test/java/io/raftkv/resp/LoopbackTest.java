@@ -304,15 +304,13 @@ class LoopbackTest {
     }
 
     @Test
-    void aClientHasLeftIfItsInputEndsInAStall() throws Exception {
+    void aClientHasLeftIfItsInputEnds() throws Exception {
         start(builder());
         try (Socket socket = dial(server.port())) {
             write(socket, "hold\r\n");
             await().until(() -> held.size() == 1);
             ServerConnection connection = (ServerConnection) held.get(0).connection();
             var loop = connection.eventLoop();
-            await().until(() ->
-                    loop.submit(() -> connection.rest().hasStalled()).get());
             assertThat(loop.submit(connection::hasClientLeft).get()).isFalse();
             socket.shutdownOutput();
             await().until(() -> loop.submit(connection::hasClientLeft).get());

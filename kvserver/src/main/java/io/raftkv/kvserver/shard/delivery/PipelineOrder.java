@@ -72,7 +72,7 @@ public final class PipelineOrder {
         void start();
 
         /**
-         * Ends an item that never starts, because the client has disconnected. It must still reply, to release the memory of the reply.
+         * Ends an item that never starts, because the client has left. It must still reply, to release the memory of the reply.
          * Threads: the loop of the connection.
          */
         void abandon();
@@ -219,8 +219,8 @@ public final class PipelineOrder {
     }
 
     /**
-     * From now on, a blocking command does not wait, because its client is probably gone. One that runs ends the pipeline, but still sends
-     * what it is taking just now. If the client has left, a later one ends the pipeline and takes nothing.
+     * Ends the pipeline at its first blocking command, because the client is probably gone, and an element would be lost. A command that is
+     * taking one just now still sends it.
      */
     public void inputEnded(RespConnection connection) {
         ending = connection;
@@ -287,7 +287,7 @@ public final class PipelineOrder {
     }
 
     private void launch(Item item) {
-        if (ending != null && item.mayWait() && ending.hasClientLeft()) {
+        if (ending != null && item.mayWait()) {
             ending.closeAfterReplies();
             item.abandon();
             return;
