@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftkv.kvserver.shard.FakeGroup;
 import io.raftkv.raft.RaftException;
+import io.raftkv.resp.RespClient;
+import io.raftkv.testkit.OwnThread;
 import io.raftkv.testkit.Patience;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -19,6 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A command that may wait no longer must not reply null, which means that its time is over. */
@@ -73,30 +76,40 @@ class EndOfWaitingTest {
         until(() -> server.table.group(0).blockedRequests() == count);
     }
 
-    /** Lets a client wait in each of the commands, between two others. */
-    private void block(int port) throws IOException {
+    /** Returns a pattern for all that a waiting client gets when its server stops. */
+    private static String atStop(boolean isPlain) {
+        return isPlain ? "" : "-CLUSTERDOWN .* not executed.*\r\n";
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void aServerThatStopsEndsTheWaiting(boolean isPlain, boolean hasLeader) throws Exception {
         for (String wait : WAITS) {
-            send(port, "PING", wait, "PING");
+            send(port(isPlain), "PING", wait, "PING");
         }
         awaitBlocked(WAITS.size());
-    }
-
-    @Test
-    void aServerThatStopsClosesThePlainPortWithoutReplies() throws Exception {
-        block(server.plainPort());
+        if (!hasLeader) {
+            group.lead(null, 2, false);
+        }
         server.stopServing();
         for (Socket socket : sockets) {
-            assertThat(rest(socket)).isEqualTo("+PONG\r\n");
+            assertThat(rest(socket)).matches("\\+PONG\r\n" + atStop(isPlain));
         }
     }
 
-    @Test
-    void aServerThatStopsLetsClusterClientsRepeatTheirCommands() throws Exception {
-        block(server.port());
-        server.stopServing();
-        for (Socket socket : sockets) {
-            assertThat(rest(socket)).matches("\\+PONG\r\n-CLUSTERDOWN .* not executed.*\r\n");
-        }
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aCommandThatArrivesBeforeTheStopDoesNotWait(boolean isPlain) throws Exception {
+        RespClient idle = isPlain ? server.plainClient() : server.client();
+        group.keepBack();
+        int before = group.proposals();
+        final Socket socket = send(port(isPlain), "SET a b", "BLPOP l 0");
+        until(() -> group.proposals() > before);
+        final CompletableFuture<Void> closed = CompletableFuture.runAsync(server::stopServing, OwnThread::start);
+        until(() -> !idle.isOpen());
+        group.release();
+        assertThat(rest(socket)).matches("\\+OK\r\n" + atStop(isPlain));
+        Patience.get(closed);
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.raftkv.system.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.netty.channel.EventLoopGroup;
@@ -9,6 +10,7 @@ import io.raftkv.config.DatabaseLayout;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.ReadPolicy;
 import io.raftkv.net.SocketIo;
+import io.raftkv.resp.ConnectionLost;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import io.raftkv.system.harness.FixedShards;
@@ -384,7 +386,7 @@ class PlainEndpointTest {
                 }
                 Patience.get(replies.get(0));
                 cluster.stop(leader);
-                assertThat(Patience.get(popped).isNull()).isTrue();
+                assertThatThrownBy(() -> Patience.get(popped)).hasCauseInstanceOf(ConnectionLost.class);
                 long executed = 0;
                 for (CompletableFuture<RespValue> reply : replies) {
                     RespValue value = Patience.get(reply.exceptionally(lost -> RespValue.nil()));
