@@ -9,6 +9,7 @@ import io.raftkv.raft.core.Message;
 import io.raftkv.raft.core.RaftCore;
 import io.raftkv.raft.replica.RaftObserver;
 import io.raftkv.raft.replica.Replica;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,6 +21,7 @@ import org.slf4j.LoggerFactory;
  */
 final class EffectExecutor implements Effect.Handler, LogWrites.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(EffectExecutor.class);
+    private static final long MARK_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final ReplicaParts parts;
     private final Replica replica;
@@ -184,7 +186,14 @@ final class EffectExecutor implements Effect.Handler, LogWrites.Listener {
     public void onRecoveryEnded(Effect.RecoveryEnded effect) {
         LOG.info("group {} {}: has recovered from its peers; it votes again", groupId, self);
         observer.recoveryEnded(groupId, self);
-        long loss = node.folder().loss(groupId);
+        deleteMark(node.folder().loss(groupId));
+    }
+
+    /** Repeats after a failure. With the mark, the replica would not vote after a restart, until a leader has confirmed its log. */
+    private void deleteMark(long loss) {
+        if (replica.isClosed()) {
+            return;
+        }
         replica.inBackground(
                 node.options().fileExecutor(),
                 () -> {
@@ -192,10 +201,13 @@ final class EffectExecutor implements Effect.Handler, LogWrites.Listener {
                     return groupId;
                 },
                 done -> {},
-                failure -> LOG.warn(
-                        "group {}: could not delete its recovery mark; it will recover once more after a restart",
-                        groupId,
-                        failure));
+                failure -> {
+                    LOG.warn(
+                            "group {}: could not delete its recovery mark, and tries again: {}",
+                            groupId,
+                            failure.toString());
+                    replica.loop().schedule(MARK_PAUSE_NANOS, () -> deleteMark(loss));
+                });
     }
 
     @Override

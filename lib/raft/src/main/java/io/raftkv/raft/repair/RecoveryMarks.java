@@ -107,7 +107,8 @@ public final class RecoveryMarks {
         for (Map.Entry<Long, Long> group : incarnations.entrySet()) {
             long known = incarnation(group.getKey());
             long incarnation = Math.max(known, group.getValue());
-            if (!isMarked(group.getKey()) || incarnation > known) {
+            // A deletion whose sync has failed leaves the mark in memory only.
+            if (!isMarked(group.getKey()) || incarnation > known || !disk.exists(path(group.getKey()))) {
                 AtomicFile.replace(
                         disk,
                         path(group.getKey()),

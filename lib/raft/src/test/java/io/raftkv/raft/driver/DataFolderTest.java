@@ -16,6 +16,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class DataFolderTest {
     private FolderFixture files = new FolderFixture(new SimDisk(5));
@@ -76,6 +78,21 @@ class DataFolderTest {
 
         assertThat(again.log().dropped(1)).isEqualTo(1);
         assertThat(again.snapshots().groups()).containsExactly(1L);
+    }
+
+    /** Without its mark, the replica would vote after a restart, although it lacks entries that it has acknowledged. */
+    @ParameterizedTest
+    @EnumSource(names = {"DELETE", "FORCE_DIRECTORY"})
+    void aLossIsMarkedAfterTheDeletionOfAnEarlierMarkHasFailed(SimDisk.Operation failing) throws IOException {
+        RecoveryMarks marks = new RecoveryMarks(files.disk);
+        marks.mark(Map.of(1L, 2L), "the log is damaged");
+        files.disk.failNext(failing, 1);
+        assertThatThrownBy(() -> marks.clear(1)).isInstanceOf(IOException.class);
+
+        marks.mark(List.of(1L), "the folder is an older copy");
+        files.disk.crash(SimDisk.Survival.NOTHING);
+
+        assertThat(new RecoveryMarks(files.disk).incarnation(1)).isEqualTo(2);
     }
 
     /** The mark may be deleted late, because the executor is busy with a snapshot. */
