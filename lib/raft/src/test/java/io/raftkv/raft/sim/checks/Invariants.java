@@ -275,14 +275,19 @@ public final class Invariants {
                 () -> "holds " + entry + " as " + content + ", others as " + first);
     }
 
-    public void truncated(ReplicaId id, long from) {
+    /**
+     * Checks that a replica in {@code term} keeps what was committed up to this term. A later leader may have committed an old entry
+     * without this replica, whose own leader need not have that entry (Raft §3.6.3).
+     */
+    public void truncated(ReplicaId id, long term, long from) {
         Replica replica = replica(id);
         require(
                 from > replica.commitIndex,
                 id,
                 "truncation",
                 () -> "truncated from " + from + ", committed " + replica.commitIndex);
-        if (from <= committed.lastIndex() && from <= replica.log.lastIndex() && from > replica.log.startIndex()) {
+        boolean isCommitted = committedIn.headMap(term, true).values().stream().anyMatch(index -> index >= from);
+        if (isCommitted && from <= replica.log.lastIndex() && from > replica.log.startIndex()) {
             require(
                     replica.log.termAt(from) != committed.termAt(from),
                     id,

@@ -669,7 +669,10 @@ public final class SimNode {
 
         @Override
         public void truncated(long group, ReplicaId self, long from) {
-            observed(group, () -> "truncates its log from " + from, checks -> checks.truncated(self, from));
+            observed(
+                    group,
+                    () -> "truncates its log from " + from,
+                    checks -> checks.truncated(self, groups.get(group).status().term(), from));
         }
 
         @Override
