@@ -93,11 +93,12 @@ final class Audit {
         return Optional.empty();
     }
 
-    /** Waits until the commands of the clients that have gone have returned their memory. */
+    /** Waits until the commands of the clients that have gone have returned their memory. Until then, they may leave none for this check. */
     static void awaitRelease(Cluster cluster, int server) throws IOException, InterruptedException {
         try {
             await("the memory of the clients of port " + server)
                     .atMost(RELEASE_PATIENCE)
+                    .ignoreExceptionsMatching(Load::isAboutRoom)
                     .until(() -> accounts(server), accounts -> bytesOfClients(accounts) <= IDLE_CLIENTS_BYTES);
         } catch (ConditionTimeoutException e) {
             cluster.jcmd(server, "GC.heap_dump " + Cluster.heapDump(server));

@@ -214,7 +214,11 @@ final class Load implements AutoCloseable {
 
     /** Returns whether a client was refused for lack of memory, and held connections were closed for it. */
     private boolean makeRoomAfter(Exception failure) {
-        return failure.toString().contains("no memory for a further client") && held.closeSome();
+        return isAboutRoom(failure) && held.closeSome();
+    }
+
+    static boolean isAboutRoom(Throwable failure) {
+        return failure.toString().contains("no memory for a further client");
     }
 
     /** Closes the held connections, and waits for the clients. */

@@ -81,6 +81,7 @@ class PressureIT {
                     // A build server shows only the summary. That needs the accounts and the largest classes.
                     failures.add(failure.lines().limit(FAILURE_LINES).collect(Collectors.joining("\n")));
                     System.out.println(failure);
+                    e.printStackTrace(System.out);
                     System.out.printf(
                             "repeat: ./mvnw -pl system-tests -am verify -Dtest=none -Dsurefire.failIfNoSpecifiedTests=false"
                                     + " -Dit.test='PressureIT#%s=%s%n%s%n",
