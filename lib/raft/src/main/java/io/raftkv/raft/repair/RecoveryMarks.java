@@ -7,6 +7,7 @@ import io.raftkv.raft.log.Disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -46,7 +47,11 @@ public final class RecoveryMarks {
 
     public RecoveryMarks(Disk disk) throws IOException {
         this.disk = disk;
-        for (String name : disk.list(DIRECTORY)) {
+        List<String> names = disk.list(DIRECTORY);
+        if (!names.isEmpty()) {
+            disk.forceDirectory(DIRECTORY); // The process before may have ended between a change and its sync.
+        }
+        for (String name : names) {
             if (name.matches("[0-9a-f]{16}")) {
                 long incarnation = incarnationIn(DIRECTORY + "/" + name);
                 marked.put(Long.parseUnsignedLong(name, 16), new Mark(++marks, incarnation));

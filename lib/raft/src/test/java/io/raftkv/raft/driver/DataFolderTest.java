@@ -95,6 +95,21 @@ class DataFolderTest {
         assertThat(new RecoveryMarks(files.disk).incarnation(1)).isEqualTo(2);
     }
 
+    @Test
+    void theMarksThatAStartFindsSurviveALossOfPower() throws IOException {
+        RecoveryMarks marks = new RecoveryMarks(files.disk);
+        marks.mark(List.of(1L), "the log is damaged");
+        files.disk.failNext(SimDisk.Operation.FORCE_DIRECTORY, 2);
+        assertThatThrownBy(() -> marks.mark(List.of(2L), "a snapshot is damaged"))
+                .isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> marks.clear(1)).isInstanceOf(IOException.class);
+        assertThat(new RecoveryMarks(files.disk).groups()).containsExactly(2L);
+
+        files.disk.crash(SimDisk.Survival.NOTHING);
+
+        assertThat(new RecoveryMarks(files.disk).groups()).containsExactly(2L);
+    }
+
     /** The mark may be deleted late, because the executor is busy with a snapshot. */
     @Test
     void theEndOfARecoveryKeepsTheMarkOfALaterLoss() throws IOException {
