@@ -83,7 +83,15 @@ public final class ClusterRoute implements Route {
                 replicas.await(client, replica, new Queued(0, command, args), timeoutMs, waiting);
                 return;
             }
-            BlockingCall call = new BlockingCall(command, blocking, 0, keys, args, level, timeoutMs);
+            BlockingCall call = new BlockingCall(
+                    command,
+                    blocking,
+                    0,
+                    keys,
+                    args,
+                    level,
+                    timeoutMs,
+                    reply.connection().maxReplyBytes());
             ShardTask task = ShardTask.blocking(keys[0].hashSlot(), write, command.needsMemory(), call);
             shards.inOrder(task, waiting).submit();
         } else if (command.isWrite()) {
@@ -96,8 +104,12 @@ public final class ClusterRoute implements Route {
             ShardWrite write = shards.writes.command(command, args, slot, keys, null);
             tries.command(client, command, args, write, reply);
         } else {
-            ShardRead read =
-                    new DataRead(command, new Args(args, level).withKey(command.firstKey(args), keys[0]), statistics);
+            ShardRead read = new DataRead(
+                    command,
+                    new Args(args, level)
+                            .withMaxReplyBytes(reply.connection().maxReplyBytes())
+                            .withKey(command.firstKey(args), keys[0]),
+                    statistics);
             ShardRead observed = notifier.observed(client.tracked, keys, read);
             ShardTask task = command.usesSlot()
                     ? ShardTask.readShard(keys[0].hashSlot(), 0, observed)

@@ -93,7 +93,14 @@ public final class LocalLeader implements LeaderLink.Leader {
                 command.isWrite() ? shards.writes.waiting(queued, new Turn(work.session(), work.sequence())) : null;
         Key[] keys = command.anyKeys(queued.args(), limits);
         BlockingCall call = new BlockingCall(
-                command, blocking, queued.database(), keys, queued.args(), level, Math.max(1, work.timeoutMs()));
+                command,
+                blocking,
+                queued.database(),
+                keys,
+                queued.args(),
+                level,
+                Math.max(1, work.timeoutMs()),
+                reply.connection().maxReplyBytes());
         call.hasWaited(work.waitedMs(), work.isRepeated());
         ShardTask task = ShardTask.blocking(slotOf(List.of(queued)), write, command.needsMemory(), call);
         return new Delivery(table, task.inShard(shard), reply);

@@ -198,7 +198,8 @@ final class SimulatedShard implements Service<SimulatedShard.Sent> {
         Command command = COMMANDS.get(sent.words().get(0));
         try {
             long timeoutMs = blocking.timeout().ms(new Args(args, LEVEL));
-            return new BlockingCall(command, blocking, 0, command.keys(args, LIMITS), args, LEVEL, timeoutMs);
+            return new BlockingCall(
+                    command, blocking, 0, command.keys(args, LIMITS), args, LEVEL, timeoutMs, Long.MAX_VALUE);
         } catch (CommandException e) {
             throw new IllegalStateException(e);
         }

@@ -37,6 +37,7 @@ public final class BlockingCall implements ShardRead {
     private final DatabaseKey[] keys;
     private final int level;
     private final long timeoutMs;
+    private final long maxReplyBytes;
     private byte[][] args;
     private boolean isFixed;
     /** When the client began to wait; valid after {@link #arrived}. */
@@ -84,7 +85,8 @@ public final class BlockingCall implements ShardRead {
             Key[] keys,
             byte[][] args,
             int level,
-            long timeoutMs) {
+            long timeoutMs,
+            long maxReplyBytes) {
         this.command = command;
         this.blocking = blocking;
         this.database = database;
@@ -95,6 +97,7 @@ public final class BlockingCall implements ShardRead {
         this.args = args;
         this.level = level;
         this.timeoutMs = timeoutMs;
+        this.maxReplyBytes = maxReplyBytes;
     }
 
     /**
@@ -225,7 +228,7 @@ public final class BlockingCall implements ShardRead {
 
     @Override
     public long replyBytes(View view) {
-        return command.replyBytes(view, new Args(args, level));
+        return command.replyBytes(view, new Args(args, level).withMaxReplyBytes(maxReplyBytes));
     }
 
     /** Sets the reply with which the command ends instead of waiting on. The first one counts. Threads: any. */

@@ -45,6 +45,7 @@ public final class Args {
 
     private int windowAt;
     private int smallReplyBytes = SMALL_REPLY_BYTES;
+    private long maxReplyBytes;
 
     /**
      * @param args owned by this object from now on
@@ -89,7 +90,27 @@ public final class Args {
 
     /** Returns the arguments of a read whose reply may take so much memory. */
     public static Args ofRead(byte[][] args, int level, long maxBytes) {
-        return new Args(args, level, ThreadLocalRandom.current().nextLong(), null, maxBytes);
+        return new Args(args, level, ThreadLocalRandom.current().nextLong(), null, maxBytes)
+                .withMaxReplyBytes(maxBytes);
+    }
+
+    /** Notes that this read is served outside the log, and is refused above this limit. */
+    public Args withMaxReplyBytes(long bytes) {
+        maxReplyBytes = bytes;
+        return this;
+    }
+
+    /** Returns the limit of a read outside the log. {@link Command#replyBytes} must not take more memory than that. */
+    public long maxReplyBytes() {
+        return maxReplyBytes;
+    }
+
+    /**
+     * Returns whether only {@link Command#replyBytes} guards the memory of this read. In the log, the meter does. There that limit ends
+     * pipelines, so it must stay as it was released.
+     */
+    public boolean isOutsideLog() {
+        return maxReplyBytes > 0;
     }
 
     /** Returns the memory that the command may take, or {@code early} before {@link Feature#WHOLE_WRITES}. */

@@ -153,14 +153,19 @@ public final class Members {
         });
     }
 
-    /** Returns the expected bytes of {@code count} random members and their values, of a value with {@code size} members. */
-    public static long randomBytes(View view, Key key, long size, long count) {
-        long bytes = view.bytes(key);
+    /** Returns the expected bytes of a command for random members and their values, of a value with {@code size} members. */
+    public static long randomBytes(View view, Args args, long size) throws CommandException {
+        long count = args.count() == 2 ? 1 : args.integer(2);
+        long bytes = view.bytes(args.key(1));
         if (size == 0 || count >= size) {
-            return bytes;
+            return bytes + ReplyItems.bytes(view, args, size);
         }
         long each = bytes / size + 1;
-        return Math.abs(count) > Long.MAX_VALUE / each ? Long.MAX_VALUE : Math.abs(count) * each;
+        if (Math.abs(count) > Long.MAX_VALUE / each) {
+            return Long.MAX_VALUE;
+        }
+        long rows = Math.abs(count) * each;
+        return rows > args.maxReplyBytes() ? rows : rows + ReplyItems.bytes(view, args, Math.abs(count));
     }
 
     /** Returns a cursor before the member with this rank. The key must exist. */

@@ -231,6 +231,19 @@ class WholeWritesTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"1, 1000000, #, 70", "10000, 1, #, 200", "10000, 1, nothing, 200"})
+    void eachItemOfAPatternOfSortCounts(int elements, int length, String pattern, int patterns) throws Exception {
+        steps = 10 * STEPS;
+        level = Feature.KEPT_RESULTS.level();
+        run(("rpush k" + (" " + "x".repeat(length)).repeat(elements)).split(" "));
+
+        for (String end : List.of("", " store to")) {
+            String[] words = ("sort k alpha" + (" get " + pattern).repeat(patterns) + end).split(" ");
+            assertUndone(() -> run(words), "OOM");
+        }
+    }
+
     @Test
     void theLargestJobNeedsOnlyTwoCopies() throws Exception {
         level = Feature.KEPT_RESULTS.level();

@@ -128,7 +128,7 @@ public final class Hash {
     }
 
     /** Returns the length of the value of a field, or 0 if there is no such field. */
-    long length(byte[] field) {
+    public long length(byte[] field) {
         return rows == null || isHidden(field) ? 0 : rows.length(Members.rowOf(field));
     }
 

@@ -6,6 +6,7 @@ import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Doubles;
 import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.Members;
+import io.raftkv.kvserver.command.ReplyItems;
 import io.raftkv.kvserver.command.string.StringCommands;
 import io.raftkv.kvserver.command.zset.SortedSet;
 import io.raftkv.kvserver.engine.Key;
@@ -22,6 +23,8 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +47,7 @@ public final class SortCommand {
     private final List<SortPattern> gets = new ArrayList<>();
 
     private boolean ordersSets;
+    private boolean countsEachItem;
     private long start;
     /** Negative for all elements. */
     private long count = -1;
@@ -68,11 +72,65 @@ public final class SortCommand {
     public static List<Command> rows() {
         return List.of(
                 Command.write(52, "sort", SortCommand::sort).since(Feature.REDIS_7),
-                Command.readValues(53, "sort_ro", SortCommand::sortReadOnly).since(Feature.REDIS_7));
+                Command.read(53, "sort_ro", SortCommand::sortReadOnly)
+                        .replyBytes(SortCommand::replyBytes)
+                        .since(Feature.REDIS_7));
     }
 
     private static RespValue sortReadOnly(View view, Args args) throws CommandException {
         return parse(view, args, false).reply(view, args);
+    }
+
+    /** Counts all elements, the texts that they are sorted by, and what the patterns return. Each step stays within the limit of the read. */
+    private static long replyBytes(View view, Args args) throws CommandException {
+        Key key = args.key(1);
+        long bytes = view.bytes(key);
+        Type type = args.isOutsideLog() ? view.type(key) : null;
+        if (type == null) {
+            return bytes;
+        }
+        SortCommand command = parse(view, args, false);
+        bytes += ReplyItems.bytes(view, args, size(view, key, type));
+        long most = args.maxReplyBytes();
+        if (bytes <= most && command.sorts && command.by != null) {
+            bytes += command.comparedBytes(view, command.by, elements(view, key, type));
+        }
+        if (bytes <= most && !command.gets.isEmpty()) {
+            bytes += command.namedBytes(view, args, command.run(view, key), most - bytes);
+        }
+        return bytes;
+    }
+
+    /** All texts are kept until the end of the sorting. Numbers are parsed one at a time. */
+    private long comparedBytes(View view, SortPattern pattern, List<byte[]> elements) {
+        LongStream lengths = elements.stream().mapToLong(element -> pattern.lengthOf(view, element));
+        return byText ? lengths.sum() : lengths.max().orElse(0);
+    }
+
+    /** Above {@code most}, the remaining elements count like those before. */
+    private long namedBytes(View view, Args args, List<byte[]> elements, long most) {
+        long bytes = 0;
+        for (int i = 0; i < elements.size(); i++) {
+            if (bytes > most) {
+                return bytes + bytes / i * (elements.size() - i);
+            }
+            bytes += ReplyItems.bytes(view, args, gets.size());
+            for (SortPattern get : gets) {
+                bytes += get.lengthOf(view, elements.get(i));
+            }
+        }
+        return bytes;
+    }
+
+    /** The engine counts what it copies. The element itself, or a missing value, takes as much in a reply or a list. */
+    private byte @Nullable [] valueOf(View view, SortPattern get, byte[] element) {
+        byte[] value = get.valueOf(view, element);
+        if (countsEachItem && (value == null || get.isElement())) {
+            long length = value == null ? 0 : value.length;
+            view.step(1 + length / 1024);
+            view.allocate(length, length);
+        }
+        return value;
     }
 
     private RespValue reply(View view, Args args) throws CommandException {
@@ -83,7 +141,7 @@ public final class SortCommand {
                 reply.add(RespValue.bulk(element));
             }
             for (SortPattern get : gets) {
-                reply.add(StringCommands.bulkOrNil(get.valueOf(view, element)));
+                reply.add(StringCommands.bulkOrNil(valueOf(view, get, element)));
             }
         }
         return RespValue.array(reply);
@@ -113,7 +171,7 @@ public final class SortCommand {
         for (byte[] element : elements) {
             view.allocate((long) gets.size() * Long.BYTES);
             for (SortPattern get : gets) {
-                byte[] value = get.valueOf(view, element);
+                byte[] value = valueOf(view, get, element);
                 named.add(value == null ? NOTHING : value);
             }
         }
@@ -124,6 +182,7 @@ public final class SortCommand {
         boolean isInCluster = view.database() == 0;
         SortCommand command = new SortCommand();
         command.ordersSets = args.isInScript() && args.has(Feature.RESULTS_OF_REDIS_8_8);
+        command.countsEachItem = args.has(Feature.KEPT_RESULTS);
         for (int i = 2; i < args.count(); i++) {
             int left = args.count() - i - 1;
             String option = args.option(i);
@@ -200,6 +259,15 @@ public final class SortCommand {
         }
         scored.sort(descends ? Comparator.reverseOrder() : null);
         return scored.stream().map(Scored::element).toList();
+    }
+
+    private static long size(View view, Key key, Type type) {
+        return switch (type) {
+            case LIST -> Objects.requireNonNull(view.rows(key, type)).size();
+            case SET -> Members.of(view, key, type).size();
+            case ZSET -> SortedSet.of(view, key).size();
+            default -> throw WrongTypeException.INSTANCE;
+        };
     }
 
     private static List<byte[]> elements(View view, Key key, Type type) {

@@ -38,6 +38,10 @@ final class SortPattern {
         return new SortPattern(pattern).prefix == null;
     }
 
+    boolean isElement() {
+        return isElement;
+    }
+
     /** Returns what the pattern names, or null. */
     byte @Nullable [] valueOf(View view, byte[] element) {
         if (isElement) {
@@ -45,12 +49,29 @@ final class SortPattern {
         } else if (prefix == null) {
             return null;
         }
-        Key key = Key.of(bytes(prefix + new String(element, StandardCharsets.ISO_8859_1) + suffix));
+        Key key = keyOf(element);
         Type type = view.type(key);
         if (field == null) {
             return type == Type.STRING ? view.get(key) : null;
         }
         return type == Type.HASH ? Hash.of(view, key).get(bytes(field)) : null;
+    }
+
+    /** Returns the length of what the pattern names, without a copy of it. */
+    long lengthOf(View view, byte[] element) {
+        if (prefix == null) {
+            return isElement ? element.length : 0;
+        }
+        Key key = keyOf(element);
+        Type type = view.type(key);
+        if (field == null) {
+            return type == Type.STRING ? view.length(key) : 0;
+        }
+        return type == Type.HASH ? Hash.of(view, key).length(bytes(field)) : 0;
+    }
+
+    private Key keyOf(byte[] element) {
+        return Key.of(bytes(prefix + new String(element, StandardCharsets.ISO_8859_1) + suffix));
     }
 
     private static byte[] bytes(String text) {

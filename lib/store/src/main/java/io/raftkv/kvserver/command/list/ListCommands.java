@@ -37,7 +37,7 @@ public final class ListCommands {
                 Command.read(137, "lrange", ListCommands::lrange)
                         .replyBytes(ListCommands::rangeBytes)
                         .since(Feature.REDIS_7),
-                Command.read(138, "lpos", ListCommands::lpos).since(Feature.REDIS_7),
+                PositionSearch.row(),
                 Command.write(139, "lpush", (tx, args) -> push(tx, args, true)).since(Feature.REDIS_7),
                 Command.write(140, "lpushx", (tx, args) -> pushIfPresent(tx, args, true))
                         .since(Feature.REDIS_7),
@@ -166,86 +166,6 @@ public final class ListCommands {
             elements.add(RespValue.bulk(at.value()));
         }
         return elements;
-    }
-
-    private static RespValue lpos(View view, Args args) throws CommandException {
-        long rank = 1;
-        long count = -1;
-        long most = 0;
-        for (int i = 3; i < args.count(); i += 2) {
-            boolean hasValue = i + 1 < args.count();
-            if (hasValue && args.is(i, "RANK")) {
-                rank = args.has(Feature.RESULTS_OF_REDIS_8_8)
-                        ? args.integer(i + 1, -Long.MAX_VALUE, Long.MAX_VALUE)
-                        : args.integer(i + 1);
-                if (rank == 0) {
-                    throw new CommandException("ERR RANK can't be zero: use 1 to start from the first match, 2 from the"
-                            + " second ... or use negative to start from the end of the list");
-                }
-            } else if (hasValue && args.is(i, "COUNT")) {
-                count = Decimal.atLeast(0, args.get(i + 1), "ERR COUNT can't be negative");
-            } else if (hasValue && args.is(i, "MAXLEN")) {
-                most = Decimal.atLeast(0, args.get(i + 1), "ERR MAXLEN can't be negative");
-            } else {
-                throw new CommandException(Errors.SYNTAX);
-            }
-        }
-        Rows list = list(view, args);
-        List<RespValue> found =
-                list == null ? List.of() : positions(view, list, args.get(2), rank, Math.abs(count), most);
-        if (count >= 0) {
-            return RespValue.array(found);
-        }
-        return found.isEmpty() ? RespValue.nil() : found.get(0);
-    }
-
-    /**
-     * Returns the indexes of the elements that are equal to {@code wanted}.
-     *
-     * @param rank the number of the first match that counts; negative to search from the end
-     * @param count the most matches; 0 for all
-     * @param most the most elements to compare; 0 for all
-     */
-    private static List<RespValue> positions(View view, Rows list, byte[] wanted, long rank, long count, long most) {
-        List<RespValue> found = new ArrayList<>();
-        long skipped = 0;
-        long looked = 0;
-        Matches matches = new Matches(list, wanted, rank < 0);
-        while ((most == 0 || looked < most) && matches.next()) {
-            looked++;
-            if (matches.isEqual() && ++skipped >= Math.abs(rank)) {
-                view.allocate(0);
-                found.add(RespValue.integer(matches.rank));
-                if (found.size() == count) {
-                    break;
-                }
-            }
-        }
-        return found;
-    }
-
-    /** Moves over a list from one of its ends, and compares the elements. */
-    private static final class Matches {
-        private final Rows.Cursor at;
-        private final byte[] wanted;
-        private final boolean fromEnd;
-        private long rank;
-
-        Matches(Rows list, byte[] wanted, boolean fromEnd) {
-            this.at = list.at(fromEnd ? list.size() : 0);
-            this.wanted = wanted;
-            this.fromEnd = fromEnd;
-            this.rank = fromEnd ? list.size() : -1;
-        }
-
-        boolean next() {
-            rank += fromEnd ? -1 : 1;
-            return fromEnd ? at.previous() : at.next();
-        }
-
-        boolean isEqual() {
-            return at.hasValue(wanted);
-        }
     }
 
     private static RespValue push(Tx tx, Args args, boolean left) {

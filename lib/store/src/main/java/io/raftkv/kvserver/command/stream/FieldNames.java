@@ -93,6 +93,17 @@ public final class FieldNames {
         return fields;
     }
 
+    /** Returns the length of all that {@link #decode} would return, with {@code overhead} for each text. */
+    long decodedBytes(byte[] encoded, int overhead) {
+        RowReader in = new RowReader(encoded);
+        long list = in.number();
+        long bytes = in.skipTexts(overhead);
+        for (byte[] name : list == 0 ? List.<byte[]>of() : lists.computeIfAbsent(list, this::read)) {
+            bytes += overhead + name.length;
+        }
+        return bytes;
+    }
+
     private List<byte[]> read(long list) {
         byte[] names = rows.get(new RowWriter().number(BY_NUMBER).number(list).toBytes());
         if (names == null) {

@@ -55,6 +55,17 @@ public final class RowReader {
         return texts;
     }
 
+    /** Skips all texts that follow. Returns their length, with {@code overhead} for each. */
+    long skipTexts(int overhead) {
+        long sum = 0;
+        while (at < bytes.length) {
+            int length = (int) number();
+            at += length;
+            sum += overhead + length;
+        }
+        return sum;
+    }
+
     /** Reads a number that rows of earlier feature levels do not have. */
     long numberOr(long absent) {
         return at < bytes.length ? number() : absent;

@@ -160,9 +160,10 @@ public final class StreamCommands {
 
     private static long rangeBytes(View view, Args args, boolean isReverse) throws CommandException {
         long all = view.bytes(args.key(1));
-        StreamEntries stream = args.isSmallReply(all) ? null : StreamEntries.of(view, args.key(1));
+        StreamEntries stream =
+                !args.isOutsideLog() && args.isSmallReply(all) ? null : StreamEntries.of(view, args.key(1));
         return stream == null
                 ? all
-                : RangeRequest.of(args, isReverse).in(stream).bytes();
+                : RangeRequest.of(args, isReverse).in(stream).replyBytes(args);
     }
 }

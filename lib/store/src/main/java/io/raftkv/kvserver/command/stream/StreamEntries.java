@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.command.stream;
 
+import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Rows;
 import io.raftkv.kvserver.engine.Tx;
@@ -42,6 +43,10 @@ public final class StreamEntries {
 
     /** The objects for a name or a value in a reply. Its row may have a single byte for it. */
     private static final int TEXT_BYTES = 40;
+
+    // Somewhat more than these parts have in RESP, so that their objects take at most four times as much.
+    private static final int ENCODED_ENTRY_BYTES = 48;
+    private static final int ENCODED_TEXT_BYTES = 12;
 
     private final View view;
     private final Rows rows;
@@ -353,11 +358,14 @@ public final class StreamEntries {
             return entries;
         }
 
-        /** Returns the bytes of the remaining entries. */
-        long bytes() {
+        /** Returns a limit for the remaining entries in a reply. Their rows are far shorter, because they share the names of fields. */
+        long replyBytes(Args args) {
             long bytes = 0;
             while (next()) {
-                bytes += length();
+                int length = length();
+                bytes += args.isOutsideLog() && length <= args.maxReplyBytes()
+                        ? ENCODED_ENTRY_BYTES + names.decodedBytes(cursor.value(), ENCODED_TEXT_BYTES)
+                        : length;
             }
             return bytes;
         }

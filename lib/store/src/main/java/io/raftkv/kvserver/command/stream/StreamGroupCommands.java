@@ -242,6 +242,6 @@ final class StreamGroupCommands {
         long rows = request == null
                 ? group.consumerCount()
                 : Math.min(request.most, group.pending().count());
-        return rows * PENDING_BYTES;
+        return rows * PENDING_BYTES + group.nameBytes(rows, args);
     }
 }

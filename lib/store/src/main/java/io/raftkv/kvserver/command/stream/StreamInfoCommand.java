@@ -193,6 +193,7 @@ final class StreamInfoCommand {
     private static long bytes(View view, Args args) throws CommandException {
         StreamEntries stream = stream(view, args);
         long rows = 0;
+        long names = 0;
         boolean isFull = args.is(1, "STREAM") && args.count() > 3;
         long most = isFull ? count(args) : 1;
         for (StreamGroup group : StreamGroup.all(stream)) {
@@ -202,12 +203,15 @@ final class StreamInfoCommand {
             if (isFull) { // The reply contains the pending entries of the group, and again those of each consumer.
                 rows += Math.min(pending, most) + (most < pending ? Math.min(pending, most * consumers) : pending);
             }
+            if (isFull || args.is(1, "CONSUMERS")) {
+                names += group.nameBytes(consumers + (isFull ? Math.min(pending, most) : 0), args);
+            }
         }
         long entries = args.is(1, "STREAM")
-                ? stream.range(StreamId.MIN, StreamId.MAX, most, false).bytes()
-                        + stream.range(StreamId.MIN, StreamId.MAX, 1, true).bytes()
+                ? stream.range(StreamId.MIN, StreamId.MAX, most, false).replyBytes(args)
+                        + stream.range(StreamId.MIN, StreamId.MAX, 1, true).replyBytes(args)
                 : 0;
-        return rows * ROW_BYTES + entries;
+        return rows * ROW_BYTES + names + entries;
     }
 
     /** Collects the fields of a map. */

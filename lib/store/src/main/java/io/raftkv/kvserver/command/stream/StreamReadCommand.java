@@ -81,13 +81,13 @@ final class StreamReadCommand {
         for (int i = 0; i < request.streams(); i++) {
             all += view.bytes(request.key(i));
         }
-        if (args.isSmallReply(all)) {
+        if (!args.isOutsideLog() && args.isSmallReply(all)) {
             return all;
         }
         long bytes = 0;
         for (Source source : Source.all(view, request)) {
             StreamEntries.Range entries = source.entries(request.most());
-            bytes += entries == null ? 0 : entries.bytes();
+            bytes += entries == null ? 0 : entries.replyBytes(args);
         }
         return bytes;
     }

@@ -50,9 +50,8 @@ public final class SortedSetCommands {
                 Command.read(168, "zrandmember", SortedSetCommands::zrandmember)
                         .replyBytes((view, args) -> Members.randomBytes(
                                 view,
-                                args.key(1),
-                                Members.of(view, args.key(1), Type.ZSET).size(),
-                                args.count() == 2 ? 1 : args.integer(2)))
+                                args,
+                                Members.of(view, args.key(1), Type.ZSET).size()))
                         .since(Feature.REDIS_7),
                 Command.read(169, "zscan", SortedSetCommands::zscan)
                         .replyBytes((view, args) -> Math.min(view.bytes(args.key(1)), ScanRequest.MAX_REPLY_BYTES))

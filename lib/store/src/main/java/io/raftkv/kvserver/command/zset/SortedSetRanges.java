@@ -5,6 +5,7 @@ import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.Range;
+import io.raftkv.kvserver.command.ReplyItems;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.View;
@@ -128,7 +129,9 @@ public final class SortedSetRanges {
                         return bytes;
                     }
                     SortedSet set = SortedSet.of(view, args.key(1));
-                    return set.bytes(Request.parse(args, 1, by, descends, false).in(set));
+                    Request request = Request.parse(args, 1, by, descends, false);
+                    Range ranks = request.in(set);
+                    return set.bytes(ranks) + ReplyItems.bytes(view, args, request.withScores ? ranks.length() : 0);
                 })
                 .since(Feature.REDIS_7);
     }
