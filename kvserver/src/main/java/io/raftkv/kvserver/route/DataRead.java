@@ -2,10 +2,12 @@ package io.raftkv.kvserver.route;
 
 import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.engine.LimitException;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.metrics.CommandStatistics;
 import io.raftkv.kvserver.shard.request.ShardRead;
 import io.raftkv.resp.RespValue;
+import java.util.Objects;
 
 /** A command that only reads. It counts the keys that it looks for. Threads: as {@link ShardRead}. */
 record DataRead(Command command, Args args, CommandStatistics statistics) implements ShardRead {
@@ -14,7 +16,12 @@ record DataRead(Command command, Args args, CommandStatistics statistics) implem
         view.beginLookups();
         long lookups = view.lookups();
         long hits = view.hits();
-        RespValue reply = command.run(view, args);
+        RespValue reply;
+        try {
+            reply = command.run(view, args);
+        } catch (LimitException e) {
+            return RespValue.error(Objects.requireNonNull(e.getMessage())); // The other reads of a pipeline go on.
+        }
         if (command.isCountedRead()) {
             statistics.looked(
                     command.hits(view.hits() - hits), command.misses(view.lookups() - lookups, view.hits() - hits));
@@ -24,6 +31,11 @@ record DataRead(Command command, Args args, CommandStatistics statistics) implem
 
     @Override
     public long replyBytes(View view) {
-        return command.replyBytes(view, args);
+        view.beginLookups();
+        try {
+            return command.replyBytes(view, args);
+        } catch (LimitException e) {
+            return 0; // The read needs at least as much memory, and returns this error.
+        }
     }
 }

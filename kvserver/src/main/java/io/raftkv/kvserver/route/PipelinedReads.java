@@ -69,7 +69,7 @@ final class PipelinedReads implements ShardRead {
         for (; fitting < reads.size(); fitting++) {
             lookAhead(view, fitting, reads.size());
             long more = reads.get(fitting).replyBytes(view);
-            if (bytes + more > mostBytes) {
+            if (more > mostBytes - bytes) {
                 largeBytes = fitting == 0 ? more : 0;
                 break;
             }

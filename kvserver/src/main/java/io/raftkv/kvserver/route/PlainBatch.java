@@ -14,6 +14,7 @@ import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.plain.ShardClient;
 import io.raftkv.kvserver.pubsub.PlainCache;
 import io.raftkv.kvserver.shard.FullDiskText;
+import io.raftkv.kvserver.shard.request.ShardRead;
 import io.raftkv.protocol.ErrorCode;
 import io.raftkv.protocol.ScriptError;
 import io.raftkv.protocol.StopText;
@@ -257,6 +258,7 @@ final class PlainBatch {
             return;
         } else if (count > 1
                 && (result.equals(Errors.NO_MEMORY_REPLY)
+                        || ShardRead.isTooLarge(result)
                         || FullDiskText.isRefusal(result)
                         || StopText.isRefusal(result))) {
             narrow(count, 1); // Some of the commands may need no memory, or only read.

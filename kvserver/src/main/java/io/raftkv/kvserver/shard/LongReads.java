@@ -1,12 +1,15 @@
 package io.raftkv.kvserver.shard;
 
 import io.raftkv.kvserver.engine.Engine;
+import io.raftkv.kvserver.engine.LimitException;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.resources.SideThread;
 import io.raftkv.kvserver.shard.request.Request;
 import io.raftkv.kvserver.shard.request.ShardRead;
+import io.raftkv.ledger.Ledger;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.resp.RespValue;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,9 +31,11 @@ final class LongReads {
     private static final Executor BACKGROUND = SideThread.named("long-reads");
 
     private final EventLoop loop;
+    private final Ledger ledger;
     private int waiting;
 
-    LongReads(EventLoop loop) {
+    LongReads(EventLoop loop, Ledger ledger) {
+        this.ledger = ledger;
         this.loop = loop;
     }
 
@@ -63,11 +68,19 @@ final class LongReads {
         });
     }
 
-    private static RespValue reply(Request request, ShardRead read, Engine.Frozen frozen, long maxBytes) {
+    /** The objects of a read can take many times the bytes of its reply. They may use the free heap too, because one long read runs at a time. */
+    private RespValue reply(Request request, ShardRead read, Engine.Frozen frozen, long maxBytes) {
+        long roomBytes = maxBytes + Math.max(0, ledger.freeBytes());
+        LimitException noRoom = new LimitException("OOM the read needs more than " + Ledger.text(roomBytes)
+                + " of the heap; read less at once, or give the servers a larger heap (-Xmx)");
         try {
             View view = frozen.read(request.task.database());
+            view.limitMemory(roomBytes, noRoom);
             long bytes = read.replyBytes(view);
+            view.limitMemory(roomBytes, noRoom);
             return bytes > maxBytes ? ShardRead.tooLarge(bytes, maxBytes) : read.read(view);
+        } catch (LimitException e) {
+            return RespValue.error(Objects.requireNonNull(e.getMessage()));
         } catch (RuntimeException e) {
             LOG.error("a long read failed; the client receives an error", e);
             return RespValue.error("ERR the read failed on the server, see its log: " + e);

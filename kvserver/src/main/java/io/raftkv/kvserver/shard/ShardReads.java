@@ -9,6 +9,7 @@ import io.raftkv.kvserver.shard.request.TriedWrite;
 import io.raftkv.kvserver.shard.state.ShardIds;
 import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.kvserver.shard.upkeep.KeyEviction;
+import io.raftkv.ledger.Ledger;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.resp.RespValue;
 import java.util.Objects;
@@ -29,11 +30,11 @@ final class ShardReads {
     private final LongReads longReads;
     private final KeyEviction eviction;
 
-    ShardReads(RaftGroup group, ShardStateMachine state, KeyEviction eviction) {
+    ShardReads(RaftGroup group, ShardStateMachine state, KeyEviction eviction, Ledger ledger) {
         this.eviction = eviction;
         this.group = group;
         this.state = state;
-        this.longReads = new LongReads(group.loop());
+        this.longReads = new LongReads(group.loop(), ledger);
     }
 
     /** Returns the data at a cluster time, unless the request repeats an earlier attempt. */
@@ -61,7 +62,7 @@ final class ShardReads {
         } else if (!request.reserveReply(bytes)) {
             return null;
         }
-        RespValue reply = reply(read, view, engine);
+        RespValue reply = reply(read, view, most, engine);
         if (reply == null) {
             longReads.start(request, read, engine, most);
         }
@@ -90,6 +91,7 @@ final class ShardReads {
     /** Returns the size of a reply, or {@code most} if only the background can find the size, or if the read fails. */
     private long replyBytes(ShardRead read, View view, long most, Engine engine) {
         engine.limitDiskReads(longReads.hasRoom());
+        view.limitMemory(most, TooManyStepsException.INSTANCE);
         try {
             return read.replyBytes(view);
         } catch (RuntimeException e) {
@@ -100,11 +102,12 @@ final class ShardReads {
     }
 
     /**
-     * Returns the reply, or null if the read takes too many steps or pages of the disk for the loop. An exception in a read is a defect of that
+     * Returns the reply, or null if the read takes too many steps, bytes or pages of the disk for the loop. An exception in a read is a defect of that
      * command alone. Thrown from a completion, it would stop the server.
      */
-    private @Nullable RespValue reply(ShardRead read, View view, Engine engine) {
+    private @Nullable RespValue reply(ShardRead read, View view, long most, Engine engine) {
         engine.limitDiskReads(longReads.hasRoom());
+        view.limitMemory(most, TooManyStepsException.INSTANCE);
         try {
             return read.read(view);
         } catch (TooManyStepsException e) {

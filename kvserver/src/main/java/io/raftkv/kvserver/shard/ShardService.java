@@ -133,7 +133,7 @@ public final class ShardService {
             }
         });
         this.leader = new KnownLeader(group, directory);
-        this.reads = new ShardReads(group, state, eviction);
+        this.reads = new ShardReads(group, state, eviction, memory.ledger());
         this.readBatches = new ReadBatches(group, state, READ_MODE, this::read, this::unconfirmed);
         this.looks = new ReadBatches(group, state, READ_MODE, this::look, this::unconfirmed);
         this.followerReads =

@@ -66,6 +66,23 @@ class PlainBatchesTest {
         }
     }
 
+    /** The first has a huge reply. The second has a short one, but would copy the whole string. */
+    @ParameterizedTest
+    @CsvSource({"HRANDFIELD h -9223372036854775807, ERR the reply would have", "DIGEST sparse, OOM the read needs"})
+    void aHugeReadGetsItsErrorAmongOthers(String read, String error) throws Exception {
+        try (FakeServer server = new FakeServer(1);
+                RawClient client = new RawClient("RaftKV", server.plainPort(), 2)) {
+            client.call("HSET", "h", "a", "field");
+            client.call("SETRANGE", "sparse", "500000000", "x");
+            byte[][] small = command("HGET", "h", "a");
+
+            List<RawReply> replies = client.exchange(List.of(small, command(read.split(" ")), small));
+
+            assertThat(replies.get(1).toString()).contains(error);
+            assertThat(List.of(replies.get(0), replies.get(2))).containsOnly(client.call("HGET", "h", "a"));
+        }
+    }
+
     @Test
     void commandsBehindLargeRepliesDoNotTravelAgainAndAgain() throws Exception {
         try (FakeServer server = new FakeServer(1, new Limits(1024, 2 << 20));

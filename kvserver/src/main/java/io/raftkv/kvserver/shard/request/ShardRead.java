@@ -6,6 +6,8 @@ import io.raftkv.resp.RespValue;
 
 /** Reads the keys of a shard. Threads: the loop of the shard, or a background thread if the read takes many steps. */
 public interface ShardRead {
+    String TOO_LARGE = "ERR the reply would have ";
+
     /** @throws io.raftkv.kvserver.engine.TooManyStepsException if the read must run in the background */
     RespValue read(View view);
 
@@ -25,7 +27,11 @@ public interface ShardRead {
 
     /** Returns the reply to a read whose result would be too large. */
     static RespValue tooLarge(long bytes, long most) {
-        return RespValue.error("ERR the reply would have " + bytes + " bytes, allowed are " + most
+        return RespValue.error(TOO_LARGE + bytes + " bytes, allowed are " + most
                 + " (1/16 of the heap); read less at once, or give the servers a larger heap (-Xmx)");
+    }
+
+    static boolean isTooLarge(RespValue reply) {
+        return reply.isError() && reply.errorMessage().startsWith(TOO_LARGE);
     }
 }

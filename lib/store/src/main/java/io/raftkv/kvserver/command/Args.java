@@ -140,7 +140,8 @@ public final class Args {
     }
 
     /** Returns an empty list for the items of a reply that may be long. A script shares their arrays, and would not count a packed copy. */
-    public List<RespValue> newItems() {
+    public List<RespValue> newItems(View view) {
+        view.packRows();
         return isInScript ? new ArrayList<>() : new PackingList();
     }
 

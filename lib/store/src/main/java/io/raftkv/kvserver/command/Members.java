@@ -157,15 +157,12 @@ public final class Members {
     public static long randomBytes(View view, Args args, long size) throws CommandException {
         long count = args.count() == 2 ? 1 : args.integer(2);
         long bytes = view.bytes(args.key(1));
+        ReplyItems.expect(view, args, count < 0 && size > 0 ? -(count + 1) : Math.max(0, Math.min(count, size)));
         if (size == 0 || count >= size) {
-            return bytes + ReplyItems.bytes(view, args, size);
+            return bytes;
         }
         long each = bytes / size + 1;
-        if (Math.abs(count) > Long.MAX_VALUE / each) {
-            return Long.MAX_VALUE;
-        }
-        long rows = Math.abs(count) * each;
-        return rows > args.maxReplyBytes() ? rows : rows + ReplyItems.bytes(view, args, Math.abs(count));
+        return Math.abs(count) > Long.MAX_VALUE / each ? Long.MAX_VALUE : Math.abs(count) * each;
     }
 
     /** Returns a cursor before the member with this rank. The key must exist. */

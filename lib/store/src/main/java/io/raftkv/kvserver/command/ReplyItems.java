@@ -3,25 +3,28 @@ package io.raftkv.kvserver.command;
 import io.raftkv.kvserver.engine.View;
 
 /**
- * Counts the items of a reply that stay objects until they are encoded. A short one takes several times the bytes of its row.
+ * Lets {@link Command#replyBytes} count the items of a reply that stay objects until they are encoded. Has no effect in the log.
  *
  * <p>Threads: any; no state.
  */
 public final class ReplyItems {
-    private static final int ITEM_BYTES = 24;
+    private static final int ITEM_BYTES = 16;
 
     private ReplyItems() {}
 
     /**
-     * Returns what so many items add to {@link Command#replyBytes}; nothing in the log. Each is also a step. So a read with very many is known
-     * to be long before it runs, and its server reserves the largest reply for it.
+     * Counts a step for each item. So a read with very many is known to be long before it runs. Its server then reserves the largest reply for
+     * it, and the objects of several such replies do not pile up.
      */
-    public static long bytes(View view, Args args, long count) {
-        if (!args.isOutsideLog()) {
-            return 0;
+    public static void expect(View view, Args args, long count) {
+        if (args.isOutsideLog()) {
+            view.step(count);
         }
-        long items = Math.min(count, Integer.MAX_VALUE);
-        view.step(items);
-        return items * ITEM_BYTES;
+    }
+
+    /** Like {@link #expect}, for items that have no rows of their own. Returns their bytes. */
+    public static long bytes(View view, Args args, long count) {
+        expect(view, args, count);
+        return args.isOutsideLog() ? count * ITEM_BYTES : 0;
     }
 }

@@ -404,6 +404,9 @@ class KeyspaceView implements View {
     @Override
     public void beginLookups() {
         counted = null;
+        if (steps.meter == null) {
+            steps.beginRead();
+        }
     }
 
     @Override
@@ -419,6 +422,16 @@ class KeyspaceView implements View {
     @Override
     public void allocate(long bytes, long contentBytes) {
         steps.allocate(bytes, contentBytes);
+    }
+
+    @Override
+    public void limitMemory(long bytes, RuntimeException thrown) {
+        steps.limitMemory(bytes, thrown);
+    }
+
+    @Override
+    public void packRows() {
+        steps.packsRows = true;
     }
 
     @Override

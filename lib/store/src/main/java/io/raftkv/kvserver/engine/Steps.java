@@ -27,14 +27,37 @@ final class Steps {
     /** See {@link View#keepNoRows}. */
     boolean keepsRows = true;
 
+    /** See {@link View#limitMemory}; null without a limit. */
+    private @Nullable RuntimeException atLimit;
+
+    private long maxReadBytes;
+    private long readBytes;
+
+    /** See {@link View#packRows}. */
+    boolean packsRows;
+
     void begin(long newLimit) {
-        keepsRows = true;
+        atLimit = null;
+        beginRead();
         limit = newLimit;
         taken = 0;
         changed = false;
         if (meter != null) {
             meter.beginCommand();
         }
+    }
+
+    void limitMemory(long bytes, RuntimeException thrown) {
+        maxReadBytes = bytes;
+        atLimit = thrown;
+        beginRead();
+    }
+
+    /** The reads of a pipeline share their steps, but not their memory. */
+    void beginRead() {
+        readBytes = 0;
+        keepsRows = true;
+        packsRows = false;
     }
 
     void add(long more) {
@@ -67,6 +90,11 @@ final class Steps {
     void allocate(long bytes, long contentBytes) {
         if (meter != null) {
             meter.copy(bytes, contentBytes);
+        } else if (atLimit != null) {
+            readBytes += Math.min(MAX, bytes) + (packsRows ? Integer.BYTES : Meter.COPY_BYTES);
+            if (readBytes > maxReadBytes) {
+                throw atLimit;
+            }
         }
     }
 

@@ -172,6 +172,12 @@ public interface View {
     /** Like {@link #allocate(long)}, for memory with {@code contentBytes} of stored data. A reply with these needs further copies. */
     default void allocate(long bytes, long contentBytes) {}
 
+    /** Ends each read outside the log with {@code thrown} before it keeps more than so many bytes. A read begins now, and at {@link #beginLookups}. */
+    default void limitMemory(long bytes, RuntimeException thrown) {}
+
+    /** The command keeps the rows that it reads without an object for each. This counts for {@link #limitMemory} only. */
+    default void packRows() {}
+
     /** The command drops most rows that it reads from now on. They do not count as its memory, and it calls {@link #allocate} for the rest. */
     default void keepNoRows() {}
 

@@ -1,10 +1,13 @@
 package io.raftkv.kvserver.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.engine.Engine;
+import io.raftkv.kvserver.engine.LimitException;
 import io.raftkv.kvserver.engine.PageEngine;
+import io.raftkv.kvserver.engine.View;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +18,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A server reserves {@link Command#replyBytes} before a read, and refuses one that is too large. So no reply may be far above it. */
 class ReplyLimitsTest {
@@ -130,16 +134,46 @@ class ReplyLimitsTest {
                 && command.firstKey(words) > 0;
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "digest a",
+                "sort_ro list BY * ALPHA LIMIT 0 1",
+                "zunion 1 set",
+                "xrange stream - +",
+                "srandmember set 900"
+            })
+    void aReadEndsAtItsLimitOfMemory(String line) {
+        byte[][] words = words(line);
+        View view = frozen.read(1);
+        view.limitMemory(LARGE_BYTES, LimitException.BYTES);
+        assertThatThrownBy(() -> command(words).run(view, args(words))).isSameAs(LimitException.BYTES);
+
+        view.limitMemory(MAX_BYTES, LimitException.BYTES);
+        assertThat(command(words).run(view, args(words)).isError()).isFalse();
+    }
+
     @Test
-    void sortCountsTheTextsThatItCompares() {
-        assertThat(limit(words("sort_ro list BY * ALPHA LIMIT 0 1"))).isGreaterThan(MANY * LARGE_BYTES);
-        assertThat(limit(words("sort_ro list BY * LIMIT 0 1"))).isBetween((long) LARGE_BYTES, 10L * LARGE_BYTES);
+    void packedRowsCountLessUntilTheNextCommand() {
+        View view = frozen.read(1);
+        for (String line : List.of("lrange list 0 -1", "smembers set", "dump set", "zrange zset 0 -1")) {
+            view.beginLookups();
+            view.limitMemory(32 * MANY, LimitException.BYTES);
+            assertThat(command(words(line)).run(view, args(words(line))).isError())
+                    .isFalse();
+        }
+
+        view.beginLookups();
+        view.limitMemory(32 * MANY, LimitException.BYTES);
+        byte[][] sort = words("sort_ro set");
+        assertThatThrownBy(() -> command(sort).run(view, args(sort))).isSameAs(LimitException.BYTES);
     }
 
     @Test
     void onlyTheReturnedItemsCount() {
         assertThat(limit(words("sort_ro list ALPHA LIMIT 500 2 GET *"))).isLessThan(10 * LARGE_BYTES);
         assertThat(limit(words("lpos list b COUNT 0"))).isZero();
+        assertThat(limit(words("xpending stream g - + 1000 nobody"))).isZero();
     }
 
     @Test

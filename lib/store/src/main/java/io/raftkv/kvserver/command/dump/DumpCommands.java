@@ -39,6 +39,7 @@ public final class DumpCommands {
     private static RespValue dump(View view, Args args) {
         Key key = args.key(1);
         Type type = view.type(key);
+        view.packRows();
         return type == null
                 ? RespValue.nil()
                 : RespValue.bulk(ValueDumper.dump(view, key, type, !args.has(Feature.REDIS_8)));

@@ -92,7 +92,7 @@ public final class HashCommands {
     }
 
     private static RespValue hgetall(View view, Args args) {
-        List<RespValue> all = args.newItems();
+        List<RespValue> all = args.newItems(view);
         fields(view, args).forEach(at -> {
             all.add(RespValue.bulk(at.member()));
             all.add(RespValue.bulk(at.value()));
@@ -101,7 +101,7 @@ public final class HashCommands {
     }
 
     private static RespValue all(View view, Args args, boolean names) {
-        List<RespValue> all = args.newItems();
+        List<RespValue> all = args.newItems(view);
         fields(view, args).forEach(at -> all.add(RespValue.bulk(names ? at.member() : at.value())));
         return all.isEmpty() ? EMPTY_ARRAY : RespValue.array(all);
     }

@@ -24,7 +24,6 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,37 +80,28 @@ public final class SortCommand {
         return parse(view, args, false).reply(view, args);
     }
 
-    /** Counts all elements, the texts that they are sorted by, and what the patterns return. Each step stays within the limit of the read. */
+    /** Counts all elements, and what the patterns return for those in the reply. */
     private static long replyBytes(View view, Args args) throws CommandException {
         Key key = args.key(1);
         long bytes = view.bytes(key);
-        Type type = args.isOutsideLog() ? view.type(key) : null;
+        Type type = args.isOutsideLog() && bytes <= args.maxReplyBytes() ? view.type(key) : null;
         if (type == null) {
             return bytes;
         }
         SortCommand command = parse(view, args, false);
-        bytes += ReplyItems.bytes(view, args, size(view, key, type));
-        long most = args.maxReplyBytes();
-        if (bytes <= most && command.sorts && command.by != null) {
-            bytes += command.comparedBytes(view, command.by, elements(view, key, type));
+        ReplyItems.expect(view, args, size(view, key, type));
+        if (command.gets.isEmpty()) {
+            return bytes;
         }
-        if (bytes <= most && !command.gets.isEmpty()) {
-            bytes += command.namedBytes(view, args, command.run(view, key), most - bytes);
-        }
-        return bytes;
+        boolean isWhole = command.start <= 0 && command.count < 0;
+        return bytes + command.namedBytes(view, args, isWhole ? elements(view, key, type) : command.run(view, key));
     }
 
-    /** All texts are kept until the end of the sorting. Numbers are parsed one at a time. */
-    private long comparedBytes(View view, SortPattern pattern, List<byte[]> elements) {
-        LongStream lengths = elements.stream().mapToLong(element -> pattern.lengthOf(view, element));
-        return byText ? lengths.sum() : lengths.max().orElse(0);
-    }
-
-    /** Above {@code most}, the remaining elements count like those before. */
-    private long namedBytes(View view, Args args, List<byte[]> elements, long most) {
+    /** Above the limit of the read, the remaining elements count like those before. */
+    private long namedBytes(View view, Args args, List<byte[]> elements) {
         long bytes = 0;
         for (int i = 0; i < elements.size(); i++) {
-            if (bytes > most) {
+            if (bytes > args.maxReplyBytes()) {
                 return bytes + bytes / i * (elements.size() - i);
             }
             bytes += ReplyItems.bytes(view, args, gets.size());

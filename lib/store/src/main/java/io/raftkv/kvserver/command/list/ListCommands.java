@@ -141,7 +141,7 @@ public final class ListCommands {
         Rows list = list(view, args);
         return list == null
                 ? EMPTY_ARRAY
-                : RespValue.array(elements(list, range(list, first, last), false, args.newItems()));
+                : RespValue.array(elements(list, range(list, first, last), false, args.newItems(view)));
     }
 
     private static long rangeBytes(View view, Args args) throws CommandException {

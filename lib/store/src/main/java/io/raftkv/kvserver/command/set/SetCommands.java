@@ -115,7 +115,7 @@ public final class SetCommands {
     }
 
     private static RespValue combine(View view, Args args, SetOperation operation) {
-        List<RespValue> members = collect(view, args, 1, operation, RespValue::bulk, args.newItems());
+        List<RespValue> members = collect(view, args, 1, operation, RespValue::bulk, args.newItems(view));
         return new RespValue.SetValue(args.has(Feature.REDIS_8) ? ReplyOrder.ofSet(members) : members);
     }
 

@@ -360,6 +360,7 @@ public final class StreamEntries {
 
         /** Returns a limit for the remaining entries in a reply. Their rows are far shorter, because they share the names of fields. */
         long replyBytes(Args args) {
+            view.keepNoRows();
             long bytes = 0;
             while (next()) {
                 int length = length();

@@ -253,20 +253,15 @@ final class StreamGroup {
         return consumers;
     }
 
-    /** Returns a limit for the names in a reply that names a consumer so many times. It looks at no more consumers than that. */
-    long nameBytes(long times, Args args) {
-        if (!args.isOutsideLog()) {
-            return 0;
-        } else if (consumerCount() > times || args.isSmallReply(times * MAX_NAME_BYTES)) {
-            return times * MAX_NAME_BYTES;
-        }
+    /** Returns the length of the longest name of a consumer. */
+    long longestName() {
         byte[] start = row(CONSUMER).toBytes();
         Rows.Cursor at = rows.at(rows.rank(start));
         long longest = 0;
         for (long left = consumerCount(); left > 0 && at.next(); left--) {
             longest = Math.max(longest, at.row().length - start.length);
         }
-        return times * longest;
+        return longest;
     }
 
     private static Consumer consumer(byte[] name, byte[] row) {

@@ -190,30 +190,37 @@ final class StreamGroupCommands {
         if (request == null) {
             return summary(group);
         }
+        List<RespValue> found = new ArrayList<>();
+        forEachPending(view, group, request, pending -> {
+            byte[] consumer = group.nameOf(pending.consumer());
+            view.allocate(PENDING_BYTES + consumer.length);
+            found.add(RespValue.array(
+                    RespValue.bulk(pending.id().bytes()),
+                    RespValue.bulk(consumer),
+                    RespValue.integer(pending.isReleased() ? -1 : Math.max(0, view.timeMs() - pending.deliveredMs())),
+                    RespValue.integer(pending.deliveries())));
+        });
+        return RespValue.array(found);
+    }
+
+    private static void forEachPending(
+            View view, StreamGroup group, PendingRequest request, java.util.function.Consumer<Pending> action) {
         PendingEntries.Range at = group.pending().range(request.first, request.last);
         if (request.consumer != null) {
             Consumer consumer = group.consumer(request.consumer);
             if (consumer == null) {
-                return RespValue.array();
+                return;
             }
             at = group.pending().range(consumer, request.first, request.last);
         }
-        List<RespValue> found = new ArrayList<>();
         view.keepNoRows();
-        while (found.size() < request.most && at.next()) {
+        for (long found = 0; found < request.most && at.next(); ) {
             Pending pending = at.pending();
             if (pending.isIdle(view.timeMs(), request.minIdleMs)) {
-                byte[] consumer = group.nameOf(pending.consumer());
-                view.allocate(PENDING_BYTES + consumer.length);
-                found.add(RespValue.array(
-                        RespValue.bulk(pending.id().bytes()),
-                        RespValue.bulk(consumer),
-                        RespValue.integer(
-                                pending.isReleased() ? -1 : Math.max(0, view.timeMs() - pending.deliveredMs())),
-                        RespValue.integer(pending.deliveries())));
+                action.accept(pending);
+                found++;
             }
         }
-        return RespValue.array(found);
     }
 
     private static RespValue summary(StreamGroup group) {
@@ -242,6 +249,18 @@ final class StreamGroupCommands {
         long rows = request == null
                 ? group.consumerCount()
                 : Math.min(request.most, group.pending().count());
-        return rows * PENDING_BYTES + group.nameBytes(rows, args);
+        if (!args.isOutsideLog()) {
+            return rows * PENDING_BYTES;
+        }
+        long rough = rows * (PENDING_BYTES + StreamGroup.MAX_NAME_BYTES);
+        if (args.isSmallReply(rough)) {
+            return rough;
+        } else if (request == null) {
+            return rows * (PENDING_BYTES + group.longestName());
+        }
+        long[] bytes = {0};
+        forEachPending(
+                view, group, request, pending -> bytes[0] += PENDING_BYTES + group.nameOf(pending.consumer()).length);
+        return bytes[0];
     }
 }

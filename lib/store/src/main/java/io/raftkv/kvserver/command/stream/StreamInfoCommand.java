@@ -203,8 +203,8 @@ final class StreamInfoCommand {
             if (isFull) { // The reply contains the pending entries of the group, and again those of each consumer.
                 rows += Math.min(pending, most) + (most < pending ? Math.min(pending, most * consumers) : pending);
             }
-            if (isFull || args.is(1, "CONSUMERS")) {
-                names += group.nameBytes(consumers + (isFull ? Math.min(pending, most) : 0), args);
+            if (args.isOutsideLog() && (isFull || args.is(1, "CONSUMERS"))) {
+                names += group.longestName() * (consumers + (isFull ? Math.min(pending, most) : 0));
             }
         }
         long entries = args.is(1, "STREAM")

@@ -68,8 +68,8 @@ public final class SortedSetCommands {
     }
 
     /** Returns members with or without their scores. */
-    static RespValue reply(Args args, SortedSet.Cursor members, boolean withScores) {
-        List<RespValue> all = args.newItems();
+    static RespValue reply(View view, Args args, SortedSet.Cursor members, boolean withScores) {
+        List<RespValue> all = withScores ? new ArrayList<>() : args.newItems(view);
         while (members.next()) {
             all.add(RespValue.bulk(members.member()));
             if (withScores) {

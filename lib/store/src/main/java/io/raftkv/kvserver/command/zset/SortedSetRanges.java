@@ -121,7 +121,7 @@ public final class SortedSetRanges {
                     Request request = Request.parse(args, 1, by, descends, false);
                     SortedSet set = SortedSet.of(view, args.key(1));
                     return SortedSetCommands.reply(
-                            args, set.members(request.in(set), request.descends), request.withScores);
+                            view, args, set.members(request.in(set), request.descends), request.withScores);
                 })
                 .replyBytes((view, args) -> {
                     long bytes = view.bytes(args.key(1));
@@ -131,7 +131,8 @@ public final class SortedSetRanges {
                     SortedSet set = SortedSet.of(view, args.key(1));
                     Request request = Request.parse(args, 1, by, descends, false);
                     Range ranks = request.in(set);
-                    return set.bytes(ranks) + ReplyItems.bytes(view, args, request.withScores ? ranks.length() : 0);
+                    ReplyItems.expect(view, args, request.withScores ? ranks.length() : 0);
+                    return set.bytes(ranks);
                 })
                 .since(Feature.REDIS_7);
     }
