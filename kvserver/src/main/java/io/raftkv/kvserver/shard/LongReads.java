@@ -68,17 +68,13 @@ final class LongReads {
         });
     }
 
-    /** The objects of a read can take many times the bytes of its reply. They may use the free heap too, because one long read runs at a time. */
     private RespValue reply(Request request, ShardRead read, Engine.Frozen frozen, long maxBytes) {
-        long roomBytes = maxBytes + Math.max(0, ledger.freeBytes());
-        LimitException noRoom = new LimitException("OOM the read needs more than " + Ledger.text(roomBytes)
-                + " of the heap; read less at once, or give the servers a larger heap (-Xmx)");
-        try {
+        try (ReadRoom room = new ReadRoom(ledger, maxBytes)) {
             View view = frozen.read(request.task.database());
-            view.limitMemory(roomBytes, noRoom);
+            room.guard(view, maxBytes);
             long bytes = read.replyBytes(view);
-            view.limitMemory(roomBytes, noRoom);
-            return bytes > maxBytes ? ShardRead.tooLarge(bytes, maxBytes) : read.read(view);
+            room.guard(view, Math.min(bytes, maxBytes));
+            return bytes > maxBytes ? ShardRead.tooLarge(bytes, maxBytes) : room.keep(read.read(view));
         } catch (LimitException e) {
             return RespValue.error(Objects.requireNonNull(e.getMessage()));
         } catch (RuntimeException e) {

@@ -91,7 +91,7 @@ final class ShardReads {
     /** Returns the size of a reply, or {@code most} if only the background can find the size, or if the read fails. */
     private long replyBytes(ShardRead read, View view, long most, Engine engine) {
         engine.limitDiskReads(longReads.hasRoom());
-        view.limitMemory(most, TooManyStepsException.INSTANCE);
+        view.limitMemory(most, ShardReads::leaveLoop);
         try {
             return read.replyBytes(view);
         } catch (RuntimeException e) {
@@ -107,7 +107,7 @@ final class ShardReads {
      */
     private @Nullable RespValue reply(ShardRead read, View view, long most, Engine engine) {
         engine.limitDiskReads(longReads.hasRoom());
-        view.limitMemory(most, TooManyStepsException.INSTANCE);
+        view.limitMemory(most, ShardReads::leaveLoop);
         try {
             return read.read(view);
         } catch (TooManyStepsException e) {
@@ -118,5 +118,9 @@ final class ShardReads {
         } finally {
             engine.limitDiskReads(false);
         }
+    }
+
+    private static long leaveLoop(long neededBytes) {
+        throw TooManyStepsException.INSTANCE;
     }
 }

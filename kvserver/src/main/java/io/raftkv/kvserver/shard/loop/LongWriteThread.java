@@ -2,13 +2,13 @@ package io.raftkv.kvserver.shard.loop;
 
 import io.raftkv.kvserver.apply.LongWork;
 import io.raftkv.kvserver.engine.Engine;
+import io.raftkv.kvserver.resources.HeapTurn;
 import io.raftkv.kvserver.resources.ReplicaRoom;
 import io.raftkv.raft.ApplyElsewhere;
 import io.raftkv.resp.PackedItems;
 import io.raftkv.resp.RespValue;
 import java.util.Locale;
 import java.util.OptionalLong;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -20,9 +20,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the loop of the shard, unless stated otherwise.
  */
 public final class LongWriteThread implements LongWork {
-    /** Each write may take all free memory of the process, so one at a time may take much. */
-    private static final Semaphore MEMORY = new Semaphore(1, true);
-
     /**
      * A restart repeats so many steps in a few seconds. Raft also takes a snapshot after slow commands, but not for a shard on disk, and
      * it does not count a write that runs while a snapshot is written.
@@ -49,7 +46,7 @@ public final class LongWriteThread implements LongWork {
     private final Supplier<ReplicaRoom> room;
     private final LongSupplier countSessions;
     private Runnable takeSnapshot = () -> {};
-    /** Whether this shard has the permit of {@link #MEMORY}. */
+    /** Whether this shard has the {@link HeapTurn}. */
     private boolean hasTurn;
     /** Whether the present command has reserved memory. */
     private boolean hasMemory;
@@ -110,7 +107,7 @@ public final class LongWriteThread implements LongWork {
     @Override
     public void reserveMemory(long bytes) {
         if (!hasTurn) {
-            MEMORY.acquireUninterruptibly();
+            HeapTurn.take();
             hasTurn = true;
         }
         if (!hasMemory) {
@@ -193,7 +190,7 @@ public final class LongWriteThread implements LongWork {
     private void releaseTurn() {
         if (hasTurn) {
             hasTurn = false;
-            MEMORY.release();
+            HeapTurn.release();
         }
     }
 

@@ -24,6 +24,7 @@ public final class Args {
 
     private static final Key[] NO_KEYS = {};
     private static final int SMALL_REPLY_BYTES = 64 * 1024;
+    private static final int ITEM_BYTES = 16;
 
     private final byte[][] args;
     private final int level;
@@ -116,6 +117,11 @@ public final class Args {
     /** Returns the memory that the command may take, or {@code early} before {@link Feature#WHOLE_WRITES}. */
     public long maxBytes(long early) {
         return isWhole() ? maxBytes : early;
+    }
+
+    /** Returns what so many items of a reply add to its limit, besides the bytes of rows; nothing in the log. */
+    public long itemBytes(long items) {
+        return isOutsideLog() ? items * ITEM_BYTES : 0;
     }
 
     /** Returns whether a limit ends the whole transaction or script of this command. */

@@ -153,11 +153,9 @@ public final class Members {
         });
     }
 
-    /** Returns the expected bytes of a command for random members and their values, of a value with {@code size} members. */
-    public static long randomBytes(View view, Args args, long size) throws CommandException {
-        long count = args.count() == 2 ? 1 : args.integer(2);
-        long bytes = view.bytes(args.key(1));
-        ReplyItems.expect(view, args, count < 0 && size > 0 ? -(count + 1) : Math.max(0, Math.min(count, size)));
+    /** Returns the expected bytes of {@code count} random members and their values, of a value with {@code size} members. */
+    public static long randomBytes(View view, Key key, long size, long count) {
+        long bytes = view.bytes(key);
         if (size == 0 || count >= size) {
             return bytes;
         }

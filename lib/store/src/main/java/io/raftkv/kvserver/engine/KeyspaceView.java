@@ -2,6 +2,7 @@ package io.raftkv.kvserver.engine;
 
 import java.util.Arrays;
 import java.util.function.Consumer;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Reads a database. One object serves many commands, one after the other. */
@@ -425,8 +426,8 @@ class KeyspaceView implements View {
     }
 
     @Override
-    public void limitMemory(long bytes, RuntimeException thrown) {
-        steps.limitMemory(bytes, thrown);
+    public void limitMemory(long bytes, LongUnaryOperator atLimit) {
+        steps.limitMemory(bytes, atLimit);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.engine;
 
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +29,7 @@ final class Steps {
     boolean keepsRows = true;
 
     /** See {@link View#limitMemory}; null without a limit. */
-    private @Nullable RuntimeException atLimit;
+    private @Nullable LongUnaryOperator atLimit;
 
     private long maxReadBytes;
     private long readBytes;
@@ -47,9 +48,9 @@ final class Steps {
         }
     }
 
-    void limitMemory(long bytes, RuntimeException thrown) {
+    void limitMemory(long bytes, LongUnaryOperator newAtLimit) {
         maxReadBytes = bytes;
-        atLimit = thrown;
+        atLimit = newAtLimit;
         beginRead();
     }
 
@@ -84,6 +85,8 @@ final class Steps {
     void keep(long bytes) {
         if (keepsRows) {
             allocate(bytes, bytes);
+        } else {
+            checkRead(readBytes + bytes);
         }
     }
 
@@ -92,9 +95,13 @@ final class Steps {
             meter.copy(bytes, contentBytes);
         } else if (atLimit != null) {
             readBytes += Math.min(MAX, bytes) + (packsRows ? Integer.BYTES : Meter.COPY_BYTES);
-            if (readBytes > maxReadBytes) {
-                throw atLimit;
-            }
+            checkRead(readBytes);
+        }
+    }
+
+    private void checkRead(long neededBytes) {
+        if (atLimit != null && neededBytes > maxReadBytes) {
+            maxReadBytes = atLimit.applyAsLong(neededBytes);
         }
     }
 

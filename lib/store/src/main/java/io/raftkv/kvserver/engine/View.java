@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.engine;
 
 import java.util.function.Consumer;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -172,8 +173,12 @@ public interface View {
     /** Like {@link #allocate(long)}, for memory with {@code contentBytes} of stored data. A reply with these needs further copies. */
     default void allocate(long bytes, long contentBytes) {}
 
-    /** Ends each read outside the log with {@code thrown} before it keeps more than so many bytes. A read begins now, and at {@link #beginLookups}. */
-    default void limitMemory(long bytes, RuntimeException thrown) {}
+    /**
+     * Limits what each read outside the log keeps. A read begins now, and at {@link #beginLookups}.
+     *
+     * @param atLimit receives the needed bytes before the read takes them; returns a higher limit, or ends the read by an exception
+     */
+    default void limitMemory(long bytes, LongUnaryOperator atLimit) {}
 
     /** The command keeps the rows that it reads without an object for each. This counts for {@link #limitMemory} only. */
     default void packRows() {}

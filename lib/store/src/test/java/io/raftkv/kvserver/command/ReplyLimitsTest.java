@@ -146,10 +146,10 @@ class ReplyLimitsTest {
     void aReadEndsAtItsLimitOfMemory(String line) {
         byte[][] words = words(line);
         View view = frozen.read(1);
-        view.limitMemory(LARGE_BYTES, LimitException.BYTES);
+        view.limitMemory(LARGE_BYTES, ReplyLimitsTest::refuse);
         assertThatThrownBy(() -> command(words).run(view, args(words))).isSameAs(LimitException.BYTES);
 
-        view.limitMemory(MAX_BYTES, LimitException.BYTES);
+        view.limitMemory(MAX_BYTES, ReplyLimitsTest::refuse);
         assertThat(command(words).run(view, args(words)).isError()).isFalse();
     }
 
@@ -158,15 +158,26 @@ class ReplyLimitsTest {
         View view = frozen.read(1);
         for (String line : List.of("lrange list 0 -1", "smembers set", "dump set", "zrange zset 0 -1")) {
             view.beginLookups();
-            view.limitMemory(32 * MANY, LimitException.BYTES);
+            view.limitMemory(32 * MANY, ReplyLimitsTest::refuse);
             assertThat(command(words(line)).run(view, args(words(line))).isError())
                     .isFalse();
         }
 
         view.beginLookups();
-        view.limitMemory(32 * MANY, LimitException.BYTES);
+        view.limitMemory(32 * MANY, ReplyLimitsTest::refuse);
         byte[][] sort = words("sort_ro set");
         assertThatThrownBy(() -> command(sort).run(view, args(sort))).isSameAs(LimitException.BYTES);
+    }
+
+    @Test
+    void droppedValuesCountOneAtATime() {
+        byte[][] words = words("pfcount [log]");
+        View view = frozen.read(1);
+        view.limitMemory(LARGE_BYTES, ReplyLimitsTest::refuse);
+        assertThat(command(words).run(view, args(words))).isEqualTo(RespValue.integer(1));
+
+        view.limitMemory(1, ReplyLimitsTest::refuse);
+        assertThatThrownBy(() -> command(words).run(view, args(words))).isSameAs(LimitException.BYTES);
     }
 
     @Test
@@ -184,6 +195,10 @@ class ReplyLimitsTest {
                     .as(line)
                     .isEqualTo(released);
         }
+    }
+
+    private static long refuse(long neededBytes) {
+        throw LimitException.BYTES;
     }
 
     private static long limit(byte[][] words) {

@@ -5,7 +5,6 @@ import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.Errors;
-import io.raftkv.kvserver.command.ReplyItems;
 import io.raftkv.kvserver.command.zset.SortedSet;
 import io.raftkv.kvserver.command.zset.SortedSetCommands;
 import io.raftkv.kvserver.engine.Tx;
@@ -26,7 +25,7 @@ public final class GeoCommands {
                 Command.read(201, "geodist", GeoCommands::geodist).since(Feature.REDIS_7),
                 Command.read(202, "geohash", GeoCommands::geohash).since(Feature.REDIS_7),
                 Command.read(203, "geopos", GeoCommands::geopos)
-                        .replyBytes((view, args) -> ReplyItems.bytes(view, args, 3L * args.count()))
+                        .replyBytes((view, args) -> args.itemBytes(3L * args.count()))
                         .since(Feature.REDIS_7),
                 GeoSearch.write(204, "georadius", GeoSearch.Form.POSITION),
                 GeoSearch.write(205, "georadiusbymember", GeoSearch.Form.MEMBER),

@@ -47,7 +47,7 @@ public final class HashCommands {
                 Command.read(87, "hexists", HashCommands::hexists).since(Feature.REDIS_7),
                 Command.read(88, "hrandfield", HashCommands::hrandfield)
                         .replyBytes((view, args) -> Members.randomBytes(
-                                view, args, fields(view, args).size()))
+                                view, args.key(1), fields(view, args).size(), args.count() == 2 ? 1 : args.integer(2)))
                         .since(Feature.REDIS_7),
                 Command.read(89, "hscan", HashCommands::hscan)
                         .replyBytes((view, args) -> Math.min(view.bytes(args.key(1)), ScanRequest.MAX_REPLY_BYTES))

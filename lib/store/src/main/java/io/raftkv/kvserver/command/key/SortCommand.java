@@ -6,7 +6,6 @@ import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Doubles;
 import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.Members;
-import io.raftkv.kvserver.command.ReplyItems;
 import io.raftkv.kvserver.command.string.StringCommands;
 import io.raftkv.kvserver.command.zset.SortedSet;
 import io.raftkv.kvserver.engine.Key;
@@ -23,7 +22,6 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,7 +87,6 @@ public final class SortCommand {
             return bytes;
         }
         SortCommand command = parse(view, args, false);
-        ReplyItems.expect(view, args, size(view, key, type));
         if (command.gets.isEmpty()) {
             return bytes;
         }
@@ -104,7 +101,8 @@ public final class SortCommand {
             if (bytes > args.maxReplyBytes()) {
                 return bytes + bytes / i * (elements.size() - i);
             }
-            bytes += ReplyItems.bytes(view, args, gets.size());
+            view.step(gets.size());
+            bytes += args.itemBytes(gets.size());
             for (SortPattern get : gets) {
                 bytes += get.lengthOf(view, elements.get(i));
             }
@@ -249,15 +247,6 @@ public final class SortCommand {
         }
         scored.sort(descends ? Comparator.reverseOrder() : null);
         return scored.stream().map(Scored::element).toList();
-    }
-
-    private static long size(View view, Key key, Type type) {
-        return switch (type) {
-            case LIST -> Objects.requireNonNull(view.rows(key, type)).size();
-            case SET -> Members.of(view, key, type).size();
-            case ZSET -> SortedSet.of(view, key).size();
-            default -> throw WrongTypeException.INSTANCE;
-        };
     }
 
     private static List<byte[]> elements(View view, Key key, Type type) {

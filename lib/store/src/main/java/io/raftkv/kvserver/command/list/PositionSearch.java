@@ -5,7 +5,6 @@ import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.Errors;
-import io.raftkv.kvserver.command.ReplyItems;
 import io.raftkv.kvserver.engine.Rows;
 import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
@@ -76,7 +75,7 @@ record PositionSearch(long rank, long count, long most) {
             return 0;
         }
         boolean isFew = search.count > 0 && search.count <= FEW;
-        return ReplyItems.bytes(view, args, isFew ? search.count : search.find(view, args, position -> {}));
+        return args.itemBytes(isFew ? search.count : search.find(view, args, position -> {}));
     }
 
     /** Passes on the index of each match, and returns their number. */

@@ -33,8 +33,8 @@ public final class SetCommands {
                 Command.readValues(113, "smembers", (view, args) -> combine(view, args, SetOperation.UNION))
                         .since(Feature.REDIS_7),
                 Command.read(114, "srandmember", SetCommands::srandmember)
-                        .replyBytes((view, args) ->
-                                Members.randomBytes(view, args, set(view, args).size()))
+                        .replyBytes((view, args) -> Members.randomBytes(
+                                view, args.key(1), set(view, args).size(), args.count() == 2 ? 1 : args.integer(2)))
                         .since(Feature.REDIS_7),
                 Command.read(115, "sscan", SetCommands::sscan)
                         .replyBytes((view, args) -> Math.min(view.bytes(args.key(1)), ScanRequest.MAX_REPLY_BYTES))

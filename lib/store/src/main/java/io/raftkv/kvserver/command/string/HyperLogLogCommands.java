@@ -68,6 +68,9 @@ public final class HyperLogLogCommands {
                     HyperLogLog.isDense(bytes) ? HyperLogLog.estimateDense(bytes) : HyperLogLog.estimateSparse(bytes));
         }
         HyperLogLog all = new HyperLogLog();
+        if (args.isOutsideLog()) {
+            view.keepNoRows(); // The log has always counted them.
+        }
         for (int i = 1; i < args.count(); i++) {
             merge(view, args.key(i), all);
         }

@@ -7,7 +7,6 @@ import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.Doubles;
 import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.Members;
-import io.raftkv.kvserver.command.ReplyItems;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
@@ -24,9 +23,6 @@ import java.util.function.Predicate;
 
 /** The commands that combine sorted sets. They also accept sets, whose members have the score 1. */
 public final class SortedSetCombinations {
-    /** About the logical bytes of a short member of a set. */
-    private static final int LEAST_MEMBER_BYTES = 16;
-
     /** An entry of the map of a union, with its key. */
     private static final int ENTRY_BYTES = 32;
 
@@ -45,19 +41,14 @@ public final class SortedSetCombinations {
     }
 
     private static Command read(int number, String name, Operation operation) {
-        Command command = Command.readValues(number, name, (view, args) -> {
-            Request request = Request.parse(view, args, 1, name, operation, false);
-            List<SortedSet.Item> result = request.run(view, operation);
-            return request.withScores
-                    ? new RespValue.Pairs(SortedSetCommands.flat(result))
-                    : RespValue.array(result.stream()
-                            .map(item -> RespValue.bulk(item.member()))
-                            .toList());
-        });
-        return command.replyBytes((view, args) -> {
-                    long bytes = command.replyBytes(view, args);
-                    ReplyItems.expect(view, args, bytes / LEAST_MEMBER_BYTES);
-                    return bytes;
+        return Command.readValues(number, name, (view, args) -> {
+                    Request request = Request.parse(view, args, 1, name, operation, false);
+                    List<SortedSet.Item> result = request.run(view, operation);
+                    return request.withScores
+                            ? new RespValue.Pairs(SortedSetCommands.flat(result))
+                            : RespValue.array(result.stream()
+                                    .map(item -> RespValue.bulk(item.member()))
+                                    .toList());
                 })
                 .since(Feature.REDIS_7);
     }

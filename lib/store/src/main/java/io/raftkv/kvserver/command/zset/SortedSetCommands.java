@@ -50,8 +50,9 @@ public final class SortedSetCommands {
                 Command.read(168, "zrandmember", SortedSetCommands::zrandmember)
                         .replyBytes((view, args) -> Members.randomBytes(
                                 view,
-                                args,
-                                Members.of(view, args.key(1), Type.ZSET).size()))
+                                args.key(1),
+                                Members.of(view, args.key(1), Type.ZSET).size(),
+                                args.count() == 2 ? 1 : args.integer(2)))
                         .since(Feature.REDIS_7),
                 Command.read(169, "zscan", SortedSetCommands::zscan)
                         .replyBytes((view, args) -> Math.min(view.bytes(args.key(1)), ScanRequest.MAX_REPLY_BYTES))

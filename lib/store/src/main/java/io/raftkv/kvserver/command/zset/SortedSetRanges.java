@@ -5,7 +5,6 @@ import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.Range;
-import io.raftkv.kvserver.command.ReplyItems;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.View;
@@ -129,10 +128,7 @@ public final class SortedSetRanges {
                         return bytes;
                     }
                     SortedSet set = SortedSet.of(view, args.key(1));
-                    Request request = Request.parse(args, 1, by, descends, false);
-                    Range ranks = request.in(set);
-                    ReplyItems.expect(view, args, request.withScores ? ranks.length() : 0);
-                    return set.bytes(ranks);
+                    return set.bytes(Request.parse(args, 1, by, descends, false).in(set));
                 })
                 .since(Feature.REDIS_7);
     }
