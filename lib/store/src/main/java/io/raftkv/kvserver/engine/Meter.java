@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Meter {
     /** The heap of a copied row besides its bytes: the head of the array, and the objects that refer to it. */
-    static final int COPY_BYTES = 48;
+    private static final int COPY_BYTES = 48;
 
     /** Further copies of a result: the server of the client receives it, and decodes it. */
     private static final int LATER_COPIES = 2;

@@ -16,6 +16,8 @@ final class Steps {
     private static final int KIB_BITS = 10;
     /** Larger numbers of steps count as this one, so that no sum overflows. */
     private static final long MAX = 1L << 60;
+    /** The heap of a row in a read besides its bytes: its objects, a score, the lists that refer to them, and their packed copy. */
+    private static final int READ_ROW_BYTES = 112;
 
     private long limit;
     private long taken;
@@ -94,7 +96,7 @@ final class Steps {
         if (meter != null) {
             meter.copy(bytes, contentBytes);
         } else if (atLimit != null) {
-            readBytes += Math.min(MAX, bytes) + (packsRows ? Integer.BYTES : Meter.COPY_BYTES);
+            readBytes += Math.min(MAX, bytes) + (packsRows ? Integer.BYTES : READ_ROW_BYTES);
             checkRead(readBytes);
         }
     }
