@@ -1,6 +1,7 @@
 package io.raftkv.resp;
 
 import io.netty.buffer.Unpooled;
+import java.util.AbstractList;
 import java.util.Arrays;
 import java.util.List;
 
@@ -9,7 +10,7 @@ import java.util.List;
  *
  * <p>Threads: any; immutable.
  */
-final class PackedStrings {
+final class PackedStrings extends AbstractList<RespValue> {
     private static final int FRAME_BYTES = "$\r\n\r\n".length();
 
     private final byte[] bytes;
@@ -51,8 +52,14 @@ final class PackedStrings {
         return end - 2;
     }
 
+    @Override
+    public int size() {
+        return starts.length - 1;
+    }
+
     /** Returns a copy. */
-    RespValue get(int index) {
+    @Override
+    public RespValue get(int index) {
         int at = starts[index];
         while (bytes[at] != '\n') {
             at++;

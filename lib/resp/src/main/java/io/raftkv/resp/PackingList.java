@@ -7,8 +7,8 @@ import java.util.Objects;
 import java.util.RandomAccess;
 
 /**
- * Collects the items of a reply, and encodes many short strings as they come. As objects, a million of them can keep the garbage collector busy for
- * longer than an election time-out. The first block with longer or other items ends the packing. Internal to the server.
+ * Collects the bulk strings of a reply, and encodes many short ones as they come. As objects, a million of them can keep the garbage collector busy for
+ * longer than an election time-out. A block of longer strings stays in objects, which add less than their bytes. Internal to the server.
  *
  * <p>Threads: one while it grows. It is immutable once it is part of a {@link RespValue}.
  */
@@ -19,15 +19,14 @@ public final class PackingList extends AbstractList<RespValue> implements Random
     private static final int BLOCK_ITEMS = 1 << 10;
     private static final int MOST_BLOCK_BYTES = 64 * BLOCK_ITEMS;
 
-    private final List<PackedStrings> blocks = new ArrayList<>();
+    private final List<List<RespValue>> blocks = new ArrayList<>();
     /** The items behind the blocks. */
-    private final List<RespValue> loose = new ArrayList<>();
+    private final List<RespValue.Bulk> loose = new ArrayList<>();
 
     private long packedBytes;
-    private boolean packs = true;
     private boolean isSealed;
 
-    /** Returns how many bulk strings at the beginning of any list are packed. A sum need not look at these, which would copy them. */
+    /** Returns how many bulk strings at the beginning of any list are in blocks. A sum need not look at these, which may copy them. */
     public static int packedCount(List<RespValue> items) {
         return items instanceof PackingList list ? list.blocks.size() * BLOCK_ITEMS : 0;
     }
@@ -42,31 +41,25 @@ public final class PackingList extends AbstractList<RespValue> implements Random
         if (isSealed) {
             throw new UnsupportedOperationException("the list is part of a value");
         }
-        loose.add(item);
-        if (packs && loose.size() == LOOSE_ITEMS) {
-            int done = 0;
-            while (done < LOOSE_ITEMS && pack(loose.subList(done, done + BLOCK_ITEMS))) {
-                done += BLOCK_ITEMS;
+        loose.add((RespValue.Bulk) item);
+        if (loose.size() == LOOSE_ITEMS) {
+            for (int from = 0; from < LOOSE_ITEMS; from += BLOCK_ITEMS) {
+                addBlock(loose.subList(from, from + BLOCK_ITEMS));
             }
-            loose.subList(0, done).clear();
-            packs = loose.isEmpty();
+            loose.clear();
         }
         return true;
     }
 
-    private boolean pack(List<RespValue> block) {
+    private void addBlock(List<RespValue.Bulk> block) {
         List<byte[]> strings = new ArrayList<>(BLOCK_ITEMS);
         long bytes = 0;
-        for (RespValue item : block) {
-            if (!(item instanceof RespValue.Bulk bulk) || bytes + bulk.bytes().length > MOST_BLOCK_BYTES) {
-                return false;
-            }
-            strings.add(bulk.bytes());
-            bytes += bulk.bytes().length;
+        for (RespValue.Bulk item : block) {
+            strings.add(item.bytes());
+            bytes += item.bytes().length;
         }
-        blocks.add(new PackedStrings(strings));
+        blocks.add(bytes <= MOST_BLOCK_BYTES ? new PackedStrings(strings) : List.copyOf(block));
         packedBytes += bytes;
-        return true;
     }
 
     /** Returns the items as an immutable list. No item can be added afterwards. */
@@ -75,9 +68,15 @@ public final class PackingList extends AbstractList<RespValue> implements Random
         return blocks.isEmpty() ? List.copyOf(loose) : this;
     }
 
-    /** Writes the packed strings. */
+    /** Writes the strings in blocks. */
     void writePacked(RespEncoder out) {
-        blocks.forEach(block -> block.writeTo(out));
+        for (List<RespValue> block : blocks) {
+            if (block instanceof PackedStrings packed) {
+                packed.writeTo(out);
+            } else {
+                block.forEach(out::value);
+            }
+        }
     }
 
     @Override

@@ -23,12 +23,16 @@ class PackingListTest {
     }
 
     @Test
-    void keepsObjectsFromTheFirstBlockWithAnotherItem() {
-        for (RespValue other : List.of(RespValue.bulk(new byte[100_000]), new RespValue.DoubleValue(1.5))) {
-            List<RespValue> items = words(LOOSE_ITEMS + 4_096);
-            items.set(3_000, other);
+    void packsShortStringsOnBothSidesOfALongOne() {
+        List<RespValue> objects = words(2 * LOOSE_ITEMS + 4_096);
+        objects.set(3_000, RespValue.bulk(new byte[100_000]));
+        List<RespValue> items = new PackingList();
+        items.addAll(objects);
 
-            assertIsLikeObjects(items, 2_048);
+        assertIsLikeObjects(objects, 2 * LOOSE_ITEMS);
+        assertThat(items.get(3_000)).as("a long string is not copied").isSameAs(objects.get(3_000));
+        for (int index : List.of(0, 4_096, LOOSE_ITEMS + 1)) {
+            assertThat(items.get(index)).as("a short string keeps no object").isNotSameAs(objects.get(index));
         }
     }
 

@@ -145,7 +145,7 @@ public final class Args {
         return isInScript;
     }
 
-    /** Returns an empty list for the items of a reply that may be long. A script shares their arrays, and would not count a packed copy. */
+    /** Returns an empty list for the bulk strings of a reply that may be long. A script shares their arrays, and would not count a packed copy. */
     public List<RespValue> newItems(View view) {
         view.packRows();
         return isInScript ? new ArrayList<>() : new PackingList();
