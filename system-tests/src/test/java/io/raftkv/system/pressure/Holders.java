@@ -1,6 +1,7 @@
 package io.raftkv.system.pressure;
 
 import java.io.IOException;
+import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
@@ -147,6 +148,36 @@ final class Holders {
                 connection.call(reads.get(random.nextInt(reads.size())));
             }
         });
+    }
+
+    /** The replies fit the limit of the smallest heap. Their items would take several times as much as objects. */
+    static void readsOfManyItems(Load load) {
+        Place place = load.place();
+        String list = place.key("list");
+        String ranks = place.key("ranks");
+        load.prepare(random -> {
+            try (Connection connection = load.open(place)) {
+                connection.call("DEL", list);
+                connection.call("RPUSH", list, names(place, random, 2_000, 100));
+                for (int i = 0; i < 80; i++) {
+                    connection.call("RPUSH", list, Collections.nCopies(10_000, 1));
+                    connection.call("ZADD", ranks, random.ints(1_000).boxed().toList());
+                }
+            }
+        });
+        List<List<?>> reads = List.of(
+                List.of("LRANGE", list, 0, -1),
+                List.of("LPOS", list, 1, "COUNT", 400_000),
+                List.of("SORT_RO", list, "ALPHA"),
+                List.of("DUMP", list),
+                List.of("ZRANGE", ranks, 0, -1, "WITHSCORES"),
+                List.of("ZRANDMEMBER", ranks, -100_000, "WITHSCORES"));
+        load.repeat(3, random -> {
+            try (Connection connection = load.open(place)) {
+                connection.call(reads.get(random.nextInt(reads.size())));
+            }
+        });
+        load.afterwards(random -> load.cluster().run(place, "DEL", list, ranks));
     }
 
     static void connections(Load load) {

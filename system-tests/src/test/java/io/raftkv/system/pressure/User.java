@@ -46,12 +46,15 @@ enum User {
     FEED(FeedReaders::addTo, "feed blocked-clients clients plain-clients"),
     /** Joins the users of every {@link #RESULTS_PERIOD}th seed. */
     LARGE_RESULTS(Writers::largeResults, "results data long-writes"),
+    /** Joins the users of every {@link #ITEMS_PERIOD}th seed. */
+    MANY_ITEMS(Holders::readsOfManyItems, "clients plain-clients page-cache"),
     /** Only for nodes. */
     SLOTS(Operators::slots, "coordinator");
 
     private static final int ACROSS_PERIOD = 5;
     private static final int FEED_PERIOD = 3;
     private static final int RESULTS_PERIOD = 7;
+    private static final int ITEMS_PERIOD = 4;
 
     private final Consumer<Load> work;
     private final String accounts;
@@ -77,11 +80,11 @@ enum User {
                 .collect(Collectors.toSet());
     }
 
-    /** Returns three to eight users. Consecutive seeds go through all rows. One user writes, because most others only press beside writes. */
+    /** Returns three to ten users. Consecutive seeds go through all rows. One user writes, because most others only press beside writes. */
     static Set<User> of(int seed, boolean onNodes) {
         SplittableRandom random = new SplittableRandom(seed);
         List<User> rest = new ArrayList<>(List.of(values()));
-        rest.removeAll(List.of(ACROSS_SHARDS, FEED, LARGE_RESULTS, SLOTS));
+        rest.removeAll(List.of(ACROSS_SHARDS, FEED, LARGE_RESULTS, MANY_ITEMS, SLOTS));
         Set<User> users = EnumSet.of(
                 rest.get(seed % rest.size()),
                 List.of(PIPELINES, PIPELINES, TINY_VALUES, LARGE_WRITES).get(random.nextInt(4)));
@@ -100,6 +103,9 @@ enum User {
         }
         if (seed % RESULTS_PERIOD == RESULTS_PERIOD - 1) {
             users.add(LARGE_RESULTS);
+        }
+        if (seed % ITEMS_PERIOD == 2) {
+            users.add(MANY_ITEMS);
         }
         if (onNodes) {
             users.add(SLOTS);
