@@ -310,11 +310,14 @@ final class Elections {
 
     // Votes.
 
-    /** Returns whether a request has to be ignored because this replica has a leader (Raft §4.2.3). */
+    /**
+     * Returns whether a request has to be ignored because this replica has a leader (Raft §4.2.3). The promise to that leader also holds
+     * if another message has brought this replica into the term of the request.
+     */
     boolean ignores(Message.RequestVote request) {
-        return request.term() > state.term()
-                && !request.transfer()
-                && (state.role() == Role.LEADER || timer.supportsLeader());
+        boolean isOpen = request.term() > state.term()
+                || (request.term() == state.term() && state.votedFor() == null && state.leader() == null);
+        return isOpen && !request.transfer() && (state.role() == Role.LEADER || timer.supportsLeader());
     }
 
     /** Replies whether this replica would vote for {@code from}. */
