@@ -225,8 +225,8 @@ public interface RaftGroup {
      *     before, even as a learner of an aborted change: give its server the next incarnation
      * @param mapVersion version of the plan that requires these voters. {@link RaftException.ChangeRefused} if it is not
      *     larger than that of the current configuration, so that an old plan cannot undo a newer one
-     * @param completion receives null when the final configuration is committed, immediately if these are the voters
-     *     already; {@link RaftException.Busy} while a change to other voters is in progress
+     * @param completion receives null when the final configuration is committed. If these are the voters already, a majority
+     *     only confirms the leader; {@link RaftException.Busy} while a change to other voters is in progress
      */
     void changeMembers(SortedSet<ReplicaId> voters, long mapVersion, Completion completion);
 
@@ -252,7 +252,7 @@ public interface RaftGroup {
      * Stops a membership change at its present step and removes the learners that have not become voters. Callers of
      * {@link #changeMembers} receive {@link RaftException.ChangeRefused}.
      *
-     * @param completion receives null when no learners are left, immediately if there is nothing to stop;
+     * @param completion receives null when no learners are left, also if there was nothing to stop;
      *     {@link RaftException.ChangeRefused} if the last new voters already take part in decisions, as the change can
      *     then only be completed
      */

@@ -43,7 +43,7 @@ final class Leader {
         this.log = new LeaderLog(state, outbox, replication, lease);
         this.reads = new LeaderReads(state, outbox, hibernation, replication, lease, rounds);
         this.transfer = new LeadershipTransfer(state, outbox, preference, replication, lease, byTransfer);
-        this.change = new MembershipChange(state, outbox, replication, transfer, log);
+        this.change = new MembershipChange(state, outbox, replication, transfer, log, reads);
         this.clock = new LogClock(state.options.electionMaxMs, state.now(), state.lastTimeMs());
         this.heartbeatDue = nextHeartbeat();
         this.quorumCheckDue = state.now() + state.options.electionMaxNanos();

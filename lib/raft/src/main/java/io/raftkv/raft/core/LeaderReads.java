@@ -3,6 +3,7 @@ package io.raftkv.raft.core;
 import io.raftkv.raft.Configuration;
 import io.raftkv.raft.ReadMode;
 import io.raftkv.raft.ReplicaId;
+import io.raftkv.raft.core.Effect.ChangeEnded.Outcome;
 import io.raftkv.raft.core.ReadRounds.Reader;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,6 +70,11 @@ final class LeaderReads {
         }
     }
 
+    /** Ends a request for members that the group has already. A former leader may have an outdated configuration. */
+    void confirmMembers(long token) {
+        read(new Reader(null, 0, token, true));
+    }
+
     private void read(Reader reader) {
         hibernation.active();
         if (state.isReady()) {
@@ -81,7 +87,9 @@ final class LeaderReads {
 
     private void fail(Reader reader) {
         ReplicaId follower = reader.follower();
-        if (follower == null) {
+        if (reader.isChange()) {
+            outbox.emit(new Effect.ChangeEnded(reader.token(), Outcome.LEADERSHIP_LOST, state.leader()));
+        } else if (follower == null) {
             outbox.emit(new Effect.ReadFailed(reader.token(), Effect.ReadFailed.Cause.NOT_LEADER, null));
         } else {
             outbox.sendWhenDurable(
@@ -91,7 +99,9 @@ final class LeaderReads {
 
     private void confirm(Reader reader, long index) {
         ReplicaId follower = reader.follower();
-        if (follower == null) {
+        if (reader.isChange()) {
+            outbox.emit(new Effect.ChangeEnded(reader.token(), Outcome.DONE, state.leader()));
+        } else if (follower == null) {
             outbox.emit(new Effect.ReadReady(reader.token(), index));
         } else {
             outbox.send(follower, new Message.ReadIndexResponse(state.term(), reader.runId(), reader.token(), index));

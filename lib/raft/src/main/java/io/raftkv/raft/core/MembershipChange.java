@@ -60,7 +60,10 @@ final class MembershipChange {
     private final Replication replication;
     private final LeadershipTransfer transfer;
     private final LeaderLog log;
+    private final LeaderReads reads;
     private @Nullable Plan plan;
+    /** The last index of the log when the newest request arrived. */
+    private long requestedAt;
     /** The index of the newest configuration that is known to be committed. */
     private long settledIndex = -1;
     /** Removed replicas that have not acknowledged their removal. */
@@ -74,12 +77,18 @@ final class MembershipChange {
     private long delayedUntil;
 
     MembershipChange(
-            ReplicaState state, Outbox outbox, Replication replication, LeadershipTransfer transfer, LeaderLog log) {
+            ReplicaState state,
+            Outbox outbox,
+            Replication replication,
+            LeadershipTransfer transfer,
+            LeaderLog log,
+            LeaderReads reads) {
         this.state = state;
         this.outbox = outbox;
         this.replication = replication;
         this.transfer = transfer;
         this.log = log;
+        this.reads = reads;
     }
 
     /** Fails the requests, because the leader steps down. */
@@ -120,6 +129,7 @@ final class MembershipChange {
             plan = new Plan(request.voters(), request.readOnly(), request.mapVersion(), new ArrayList<>());
         }
         plan.tokens().add(request.token());
+        requestedAt = state.log.lastIndex();
         advance();
     }
 
@@ -158,6 +168,7 @@ final class MembershipChange {
         } else {
             end(Outcome.ABORTED);
             plan = new Plan(current.voters(), none(), current.mapVersion(), new ArrayList<>(List.of(token)));
+            requestedAt = state.log.lastIndex();
             advance();
         }
     }
@@ -167,6 +178,16 @@ final class MembershipChange {
             List<Long> tokens = plan.tokens();
             plan = null;
             tokens.forEach(token -> complete(token, outcome));
+        }
+    }
+
+    /** Only the commit of an entry that is younger than a request proves that this replica still led at that time. */
+    private void succeed(Plan reached) {
+        if (state.configurationIndex() > requestedAt) {
+            end(Outcome.DONE);
+        } else {
+            plan = null;
+            reached.tokens().forEach(reads::confirmMembers);
         }
     }
 
@@ -213,7 +234,7 @@ final class MembershipChange {
     private void approach(Configuration current, Plan wanted) {
         boolean sameVoters = current.voters().equals(wanted.voters());
         if (sameVoters && current.learners().equals(wanted.readOnly())) {
-            end(Outcome.DONE);
+            succeed(wanted);
             return;
         } else if (transfer.isUnderWay()) {
             return;

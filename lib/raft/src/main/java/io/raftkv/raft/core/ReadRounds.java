@@ -22,8 +22,13 @@ final class ReadRounds {
      * @param follower null for reads of this replica
      * @param runId of the follower, see {@link Message.ReadIndex}
      * @param token of the reads here, or the follower's id for them
+     * @param isChange whether the token is that of a change of members, which has only read the configuration
      */
-    record Reader(@Nullable ReplicaId follower, long runId, long token) {}
+    record Reader(@Nullable ReplicaId follower, long runId, long token, boolean isChange) {
+        Reader(@Nullable ReplicaId follower, long runId, long token) {
+            this(follower, runId, token, false);
+        }
+    }
 
     private record Waiting(long round, Reader reader, long index) {}
 
