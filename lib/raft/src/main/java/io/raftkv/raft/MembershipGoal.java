@@ -59,7 +59,8 @@ public record MembershipGoal(SortedSet<Long> servers, long version) {
     }
 
     /**
-     * Returns the next step towards this goal. Outdated or repeated steps are harmless: the group refuses them.
+     * Returns the next step towards this goal. Outdated or repeated steps are harmless while they reach the group in their order, as those of
+     * one thread do. An abort that comes after the next change would stop that one, until a goal has a larger version.
      *
      * @param current the configuration in force on the leader, committed or not
      * @param asked the voters of this leader's pending request; null if no request is pending

@@ -9,7 +9,9 @@ import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.ReplicaId;
 import io.raftkv.raft.driver.Invitation;
 import io.raftkv.raft.sim.world.SimWorld;
+import java.util.ArrayDeque;
 import java.util.Map;
+import java.util.Queue;
 import java.util.SortedSet;
 import java.util.TreeMap;
 
@@ -31,6 +33,8 @@ final class GoalFollower {
     private final Map<Long, SortedSet<ReplicaId>> requested = new TreeMap<>();
     /** The replicas that are about to be opened, by group. */
     private final Map<Long, ReplicaId> invited = new TreeMap<>();
+
+    private final Queue<Runnable> calls = new ArrayDeque<>();
 
     GoalFollower(SimCluster cluster, SimNode node, int server) {
         this.cluster = cluster;
@@ -76,48 +80,49 @@ final class GoalFollower {
         switch (goal.next(current, requested.get(group.id()))) {
             case CHANGE -> requestChange(group, goal.voters(current), goal.version());
             case ABORT ->
-                node.later(
-                        world.exponential(CALL_NANOS),
-                        () -> group.abortChange(new Completion() {
-                            @Override
-                            public void succeeded(Object nothing) {
-                                roundSoon(group.id());
-                            }
+                call(() -> group.abortChange(new Completion() {
+                    @Override
+                    public void succeeded(Object nothing) {
+                        roundSoon(group.id());
+                    }
 
-                            @Override
-                            public void failed(RaftException failure) {
-                                world.trace(() -> node + " cannot abort: " + failure.getMessage());
-                            }
-                        }));
+                    @Override
+                    public void failed(RaftException failure) {
+                        world.trace(() -> node + " cannot abort: " + failure.getMessage());
+                    }
+                }));
             case NOTHING, WAIT -> {}
         }
+    }
+
+    /** The calls of one thread reach the loop in their order. */
+    private void call(Runnable call) {
+        calls.add(call);
+        node.later(world.exponential(CALL_NANOS), () -> calls.remove().run());
     }
 
     private void requestChange(RaftGroup group, SortedSet<ReplicaId> voters, long version) {
         world.trace(() ->
                 node + " requests that group " + group.id() + " has the voters " + voters + " for version " + version);
         requested.put(group.id(), voters);
-        node.later(
-                world.exponential(CALL_NANOS),
-                () -> group.changeMembers(voters, version, new Completion() {
-                    @Override
-                    public void succeeded(Object nothing) {
-                        cluster.counters().changesDone++;
-                        ended("is done");
-                    }
+        call(() -> group.changeMembers(voters, version, new Completion() {
+            @Override
+            public void succeeded(Object nothing) {
+                cluster.counters().changesDone++;
+                ended("is done");
+            }
 
-                    @Override
-                    public void failed(RaftException failure) {
-                        ended(failure.getMessage());
-                    }
+            @Override
+            public void failed(RaftException failure) {
+                ended(failure.getMessage());
+            }
 
-                    private void ended(String how) {
-                        world.trace(() ->
-                                node + " requested the voters " + voters + " for group " + group.id() + ": " + how);
-                        requested.remove(group.id(), voters);
-                        roundSoon(group.id());
-                    }
-                }));
+            private void ended(String how) {
+                world.trace(() -> node + " requested the voters " + voters + " for group " + group.id() + ": " + how);
+                requested.remove(group.id(), voters);
+                roundSoon(group.id());
+            }
+        }));
     }
 
     /**
