@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each batch of reads gets the next round number. Each append contains the highest number so far, and followers echo
  * it. So the response to an earlier message has a lower number, and cannot confirm a read that came after that message.
- * The numbers continue in the next term.
+ * The numbers continue in the next term, but not after a restart. So a follower echoes only rounds of its own term.
  *
  * <p>Threads: the group's loop.
  */

@@ -396,10 +396,9 @@ final class Roles implements Input.Handler {
             if (follows(from, message)) {
                 follower.onAppendEntries(from, message);
             } else {
+                // The sender may lead this term by now. After its restart, the old round would confirm a new read.
                 outbox.sendWhenDurable(
-                        from,
-                        new Message.AppendResponse(
-                                state.term(), false, message.prevLogIndex(), 0, 0, message.round(), 0));
+                        from, new Message.AppendResponse(state.term(), false, message.prevLogIndex(), 0, 0, 0, 0));
             }
         }
 
