@@ -76,7 +76,11 @@ public record MembershipGoal(SortedSet<Long> servers, long version) {
         }
         SortedSet<ReplicaId> voters = voters(current);
         if (asked != null) {
-            return asked.equals(voters) ? Step.NOTHING : Step.ABORT;
+            if (asked.equals(voters)) {
+                return Step.NOTHING;
+            }
+            // Otherwise another leader has overtaken the request, and its failure is on the way.
+            return version > current.mapVersion() ? Step.ABORT : Step.WAIT;
         }
         if (isReached(current)) {
             return Step.NOTHING;

@@ -72,6 +72,13 @@ class MembershipGoalTest {
     }
 
     @Test
+    void anOutdatedRequestDoesNotAbortTheChangeOfAnotherLeader() {
+        SortedSet<ReplicaId> asked = ids(id(1, 1), id(7, 2));
+        assertThat(AWAY.next(FILLING, asked)).isEqualTo(Step.WAIT);
+        assertThat(goal(4, 1, 2, 3).next(FILLING, asked)).isEqualTo(Step.WAIT);
+    }
+
+    @Test
     void abortsBetweenTheStepsOfAChange() {
         Configuration filling = FIRST.next(FIRST.voters(), ids(), ids(id(4, 2)), 5);
         Configuration step = filling.next(ids(id(1, 1), id(3, 1), id(4, 2)), FIRST.voters(), ids(id(5, 2)), 5);
