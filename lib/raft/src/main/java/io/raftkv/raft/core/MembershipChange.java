@@ -127,6 +127,8 @@ final class MembershipChange {
         }
         if (plan == null) {
             plan = new Plan(request.voters(), request.readOnly(), request.mapVersion(), new ArrayList<>());
+        } else if (request.mapVersion() > plan.mapVersion()) {
+            plan = new Plan(plan.voters(), plan.readOnly(), request.mapVersion(), plan.tokens());
         }
         plan.tokens().add(request.token());
         requestedAt = state.log.lastIndex();
@@ -232,11 +234,16 @@ final class MembershipChange {
     }
 
     private void approach(Configuration current, Plan wanted) {
-        boolean sameVoters = current.voters().equals(wanted.voters());
-        if (sameVoters && current.learners().equals(wanted.readOnly())) {
+        boolean isReached =
+                current.voters().equals(wanted.voters()) && current.learners().equals(wanted.readOnly());
+        if (isReached && current.mapVersion() >= wanted.mapVersion()) {
             succeed(wanted);
             return;
         } else if (transfer.isUnderWay()) {
+            return;
+        } else if (isReached) {
+            // Without this version in the log, an older request could undo the plan.
+            log.append(current.next(current.voters(), none(), current.learners(), wanted.mapVersion()));
             return;
         }
         Step step = nextStep(current, wanted.voters());
