@@ -83,6 +83,7 @@ final class MemberCommands {
                 : status.configuration().learners().contains(replica)
                         && status.matchIndex().getOrDefault(replica, 0L) >= status.configurationIndex();
         step(
+                group,
                 reply,
                 hasJoined && Steward.isSettled(status) && isInPlace(wanted),
                 obstacleOr(steward.progressOf(wanted, status)));
@@ -166,7 +167,7 @@ final class MemberCommands {
                 .filter(member -> addresses.containsKey(member.id()) && !isInPlace(member))
                 .map(Roster.Member::address)
                 .toList();
-        step(reply, missing.isEmpty(), "the leader waits for a reply from " + missing);
+        step(group, reply, missing.isEmpty(), "the leader waits for a reply from " + missing);
     }
 
     private static Map<Long, HostPort> addressesIn(byte[][] args, int first) {
@@ -191,6 +192,7 @@ final class MemberCommands {
         }
         GroupStatus status = group.status();
         step(
+                group,
                 reply,
                 !status.configuration().members().contains(member.replicaIn(status.configuration()))
                         && Steward.isSettled(status),
@@ -229,7 +231,7 @@ final class MemberCommands {
         } else if (target.id() != self.id()) {
             group.transferLeadership(target.replicaIn(group.status().configuration()));
         }
-        step(reply, target.id() == self.id(), "the leader transfers its leadership to " + target.address());
+        step(group, reply, target.id() == self.id(), "the leader transfers its leadership to " + target.address());
     }
 
     private static Roster.Member memberOf(Roster roster, long id) {
@@ -251,12 +253,15 @@ final class MemberCommands {
         return obstacle.isEmpty() ? otherwise : obstacle;
     }
 
-    private void step(Reply reply, boolean isDone, String otherwise) {
-        if (!isDone) {
-            // The next step then finds fresh reports.
-            gossip.exchange();
-            steward.advance();
+    private void step(RaftGroup group, Reply reply, boolean isDone, String otherwise) {
+        if (isDone) {
+            // A former leader has judged by an outdated state.
+            group.read(Wire.replying(reply, none -> RespValue.ok()));
+            return;
         }
-        reply.send(isDone ? RespValue.ok() : RespValue.bulk(otherwise));
+        // The next step then finds fresh reports.
+        gossip.exchange();
+        steward.advance();
+        reply.send(RespValue.bulk(otherwise));
     }
 }

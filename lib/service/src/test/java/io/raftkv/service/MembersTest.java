@@ -67,6 +67,21 @@ class MembersTest {
     }
 
     @Test
+    void aLeaderWithoutAMajorityReportsNoSuccess() throws IOException {
+        ServiceAdmin admin = members.found(1, 2).admin();
+        admin.moveLeader(members.address(1));
+        MemberStatus leader = admin.status().stream()
+                .filter(member -> member.address().equals(members.address(1)))
+                .findFirst()
+                .orElseThrow();
+
+        members.stop(2);
+
+        assertThat(members.send(1, "LEAD " + Long.parseUnsignedLong(leader.id(), 16)))
+                .startsWith("-" + Wire.NOT_LEADER);
+    }
+
+    @Test
     @Tag("full")
     void aMemberThatWasDownLearnsTheNewAddresses() throws IOException {
         var client = members.found(1, 2, 3);
