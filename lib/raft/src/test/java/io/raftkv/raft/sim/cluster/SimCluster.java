@@ -53,6 +53,8 @@ public final class SimCluster {
 
     /** The time since which a removed replica waits for the message about its removal. Never iterated. */
     private final Map<RemovedReplica, Long> waitingSince = new HashMap<>();
+    /** Since when a removed replica could have learned of its removal from a member. */
+    private final Map<RemovedReplica, Long> knowsMemberSince = new HashMap<>();
 
     private ChangeListener changeListener = ChangeListener.NONE;
     private BiConsumer<Long, SimServer> leadListener = (group, server) -> {};
@@ -216,18 +218,38 @@ public final class SimCluster {
 
     /**
      * Returns whether a removed replica has waited long enough for the message about its removal from its own group.
-     * Fails if a member could have sent this message. Only a replica that knows no current member may need the message
+     * Fails if a member could have sent this message for as long. Only a replica that knows no current member may need the message
      * from another source.
      *
      * @param current the configuration in force, which does not contain the replica
      */
     boolean hasMissedRemovalNotice(long group, ReplicaId left, Configuration current) {
-        long since = waitingSince.computeIfAbsent(new RemovedReplica(group, left), unused -> world.nowNanos());
-        if (world.nowNanos() - since < TIMEOUT_NANOS) {
-            return false;
+        RemovedReplica removed = new RemovedReplica(group, left);
+        boolean hasWaited = hasLasted(waitingSince, removed);
+        SimServer member = memberKnownTo(removed, current);
+        if (member == null) {
+            knowsMemberSince.remove(removed);
+            return hasWaited;
+        } else if (hasLasted(knowsMemberSince, removed)) {
+            throw world.failure("liveness: " + left + " was removed from group " + group + " (" + current + "), and "
+                    + member + " does not report that to it");
         }
-        SimServer server = servers.get((int) left.server() - 1);
-        Configuration known = server.node().group(group).status().configuration();
+        return false;
+    }
+
+    private boolean hasLasted(Map<RemovedReplica, Long> since, RemovedReplica removed) {
+        return world.nowNanos() - since.computeIfAbsent(removed, unused -> world.nowNanos()) >= TIMEOUT_NANOS;
+    }
+
+    /** Returns a server that the replica asks and that has a current member, or null. A server may have left the group and returned. */
+    private SimServer memberKnownTo(RemovedReplica removed, Configuration current) {
+        long group = removed.group();
+        SimServer server = servers.get((int) removed.left().server() - 1);
+        RaftGroup open = server.node().group(group);
+        if (open == null) {
+            return null;
+        }
+        Configuration known = open.status().configuration();
         for (ReplicaId member : known.members()) {
             SimServer other = servers.get((int) member.server() - 1);
             if (known.isVoter(member)
@@ -235,11 +257,10 @@ public final class SimCluster {
                     && other.isUp()
                     && other.node().group(group) != null
                     && current.members().contains(replica(group, other.id()))) {
-                throw world.failure("liveness: " + left + " was removed from group " + group + " (" + current
-                        + "), and " + other + " does not report that to it");
+                return other;
             }
         }
-        return true;
+        return null;
     }
 
     private static ReplicaId firstReplica(int server) {
