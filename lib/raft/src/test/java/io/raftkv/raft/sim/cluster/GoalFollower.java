@@ -55,6 +55,10 @@ final class GoalFollower {
         roundSoon(group);
     }
 
+    boolean hasRequestedChange(long group) {
+        return requested.containsKey(group);
+    }
+
     private void roundSoon(long group) {
         node.later(world.exponential(SOON_NANOS), () -> round(group));
     }

@@ -182,6 +182,9 @@ public final class GroupGoals implements MembershipChanges {
 
     private boolean isSettled(long group) {
         MembershipGoal newest = plans.get(group).newest;
+        if (cluster.servers().stream().anyMatch(server -> mayMoveAgain(group, server))) {
+            return false;
+        }
         SimServer leader = cluster.leaderOrAny(group);
         if (!leader.isLeader(group)) {
             return false;
@@ -201,6 +204,12 @@ public final class GroupGoals implements MembershipChanges {
             }
         }
         return true;
+    }
+
+    /** An older goal, or a request for one, can move a group that is on the right servers only by chance. */
+    private boolean mayMoveAgain(long group, SimServer server) {
+        return !plans.get(group).newest.equals(known(group, server.id()))
+                || server.isUp() && server.node().hasRequestedChange(group);
     }
 
     /**

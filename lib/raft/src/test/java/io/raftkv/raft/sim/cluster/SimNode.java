@@ -166,6 +166,10 @@ public final class SimNode {
         }
     }
 
+    boolean hasRequestedChange(long group) {
+        return mover != null && mover.hasRequestedChange(group);
+    }
+
     private void invited(long group, ReplicaId replica) {
         if (mover != null) {
             mover.invited(group, replica);
