@@ -104,11 +104,7 @@ public final class Simulation<M extends StateMachine, I> {
         world.run(SimWorld.seconds(settings.faultySeconds()));
         world.trace(() -> "the faults end");
         injector.stop();
-        long heldNanos = cluster.network().heldNanos();
-        if (heldNanos > 0) {
-            world.trace(() -> "a clog holds frames for further " + heldNanos / 1_000_000 + " ms");
-            world.run(heldNanos);
-        }
+        world.outlastFaults();
         if (settings.damage() == DiskDamage.Extent.ANY) {
             // The group may have lost its leader forever.
             clients.forEach(SimClient::stop);

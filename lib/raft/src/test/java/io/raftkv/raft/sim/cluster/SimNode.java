@@ -570,6 +570,7 @@ public final class SimNode {
     /** Cancels planned power losses and disk errors, slow disks and pauses. */
     public void endFaults() {
         disk.setSyncNanos(normalForceNanos());
+        disk.stall(0);
         disk.losePowerAfter(-1);
         disk.failAfter(null, 0, () -> {});
         process.resume(world.nowNanos());

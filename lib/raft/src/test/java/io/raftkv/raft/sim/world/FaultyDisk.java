@@ -183,8 +183,11 @@ public final class FaultyDisk implements Disk {
             action.run();
             return;
         }
-        thread.spend(stallNanos);
-        stallNanos = 0;
+        if (stallNanos > 0) {
+            thread.spend(stallNanos);
+            stallNanos = 0;
+            world.faultLastsUntil(world.presentNanos());
+        }
         spend(forceNanos);
         Sync sync = new Sync(thread, action);
         syncs.add(sync);

@@ -25,7 +25,6 @@ public final class SimNetwork {
     private double delayNanos;
     private double bulkDelayNanos;
     private boolean reorders;
-    private long heldUntil;
     private double loss;
     private double repeats;
     private Predicate<ByteBuffer> lost = frame -> false;
@@ -103,11 +102,6 @@ public final class SimNetwork {
         links[from][to].cloggedUntil = nanos;
     }
 
-    /** Returns for how long clogs still hold frames, also after {@link #healAll}. Later frames of these links wait behind them. */
-    public long heldNanos() {
-        return Math.max(0, heldUntil - world.nowNanos());
-    }
-
     public void heal(int from, int to) {
         links[from][to].cut = false;
     }
@@ -176,7 +170,7 @@ public final class SimNetwork {
 
     private void deliverLater(Link link, Lane lane, int from, int to, byte[] bytes) {
         double mean = lane == Lane.BULK ? bulkDelayNanos : delayNanos;
-        heldUntil = Math.max(heldUntil, link.cloggedUntil);
+        world.faultLastsUntil(link.cloggedUntil);
         long arrival = Math.max(world.nowNanos(), link.cloggedUntil) + world.exponential(mean);
         if (!reorders) {
             arrival = Math.max(arrival, link.lastArrival[lane.ordinal()]);

@@ -27,6 +27,7 @@ public final class SimWorld {
     private long sequence;
     private long executed;
     private long hash;
+    private long faultsLastUntil;
     private SimThread current;
     private SimFailure failure;
     private Runnable check = () -> {};
@@ -107,6 +108,19 @@ public final class SimWorld {
         nowNanos = end;
     }
 
+    /** Notes that a fault has delayed events until {@code timeNanos}. To cancel the fault does not bring them forward. */
+    public void faultLastsUntil(long timeNanos) {
+        faultsLastUntil = Math.max(faultsLastUntil, timeNanos);
+    }
+
+    /** Runs until no fault delays an event any more. */
+    public void outlastFaults() {
+        if (faultsLastUntil > nowNanos) {
+            trace(() -> "a fault delays events for further " + (faultsLastUntil - nowNanos) / 1_000_000 + " ms");
+            run(faultsLastUntil - nowNanos);
+        }
+    }
+
     private void step() {
         Event event = events.poll();
         nowNanos = event.time;
@@ -117,6 +131,7 @@ public final class SimWorld {
         if (process != null && process.pausedUntil() > nowNanos) {
             // The sequence number is unchanged, so delayed events keep their order.
             event.time = process.pausedUntil();
+            faultLastsUntil(event.time);
             events.add(event);
             return;
         }
