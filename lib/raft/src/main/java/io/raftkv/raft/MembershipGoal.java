@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Call {@code next} periodically, and also when a replica becomes leader, when the goal changes, and when a request
  * has ended. Pause after a refused request: the group refuses requests while it commits an abort. Leaders may have
- * goals of different versions. The group follows the newest one that any of its leaders had.
+ * goals of different versions. The group follows the newest one for which any of its leaders has begun a change.
  *
  * @param servers the servers that should hold the voters; empty if the group may stay where it is
  * @param version of the plan, larger than 0. A later plan has a larger version, and each version has only one meaning

@@ -225,8 +225,9 @@ public interface RaftGroup {
      *     before, even as a learner of an aborted change: give its server the next incarnation
      * @param mapVersion version of the plan that requires these voters. {@link RaftException.ChangeRefused} if it is not
      *     larger than that of the current configuration, so that an old plan cannot undo a newer one
-     * @param completion receives null when the final configuration is committed. If these are the voters already, it only
-     *     stores a larger version, or a majority confirms the leader; {@link RaftException.Busy} while a change to other voters is in progress
+     * @param completion receives null when the final configuration is committed. If these are the voters already, a majority
+     *     confirms the leader, and the group refuses older versions from then on; this version stays unused.
+     *     {@link RaftException.Busy} while a change to other voters is in progress
      */
     void changeMembers(SortedSet<ReplicaId> voters, long mapVersion, Completion completion);
 

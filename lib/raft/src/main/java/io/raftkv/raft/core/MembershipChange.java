@@ -236,14 +236,14 @@ final class MembershipChange {
     private void approach(Configuration current, Plan wanted) {
         boolean isReached =
                 current.voters().equals(wanted.voters()) && current.learners().equals(wanted.readOnly());
-        if (isReached && current.mapVersion() >= wanted.mapVersion()) {
+        long fence = fence(current, wanted.mapVersion());
+        if (isReached && current.mapVersion() >= fence) {
             succeed(wanted);
             return;
         } else if (transfer.isUnderWay()) {
             return;
         } else if (isReached) {
-            // Without this version in the log, an older request could undo the plan.
-            log.append(current.next(current.voters(), none(), current.learners(), wanted.mapVersion()));
+            log.append(current.next(current.voters(), none(), current.learners(), fence));
             return;
         }
         Step step = nextStep(current, wanted.voters());
@@ -257,6 +257,14 @@ final class MembershipChange {
             log.append(current.next(
                     step.voters(), current.voters(), union(step.following(), wanted.readOnly()), wanted.mapVersion()));
         }
+    }
+
+    /**
+     * Returns the version with which {@code current} refuses all requests below {@code version}, and no other one. A program may
+     * use a version again if its request has changed nothing. A configuration with learners accepts its own version.
+     */
+    private static long fence(Configuration current, long version) {
+        return version > 0 && current.learners().isEmpty() ? version - 1 : version;
     }
 
     /**

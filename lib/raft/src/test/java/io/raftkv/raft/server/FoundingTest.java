@@ -107,6 +107,23 @@ class FoundingTest {
     }
 
     @Test
+    void aRequestForThePresentMembersRefusesOlderOnesAndLeavesItsVersionUnused() throws IOException {
+        RaftGroup leader = found(1, 7);
+        cluster.start(2, 1).joinGroup(GROUP, 1, cluster.sums.get(2L));
+
+        get(leader.changeMembers(replicas(1), replicas(), 3));
+        assertThatThrownBy(() -> get(leader.changeMembers(replicas(1), replicas(2), 2)))
+                .hasMessageContaining("use a larger version");
+        get(leader.changeMembers(replicas(1), replicas(2), 3));
+
+        get(leader.changeMembers(replicas(1), replicas(2), 5));
+        assertThatThrownBy(() -> get(leader.changeMembers(replicas(1, 2), replicas(), 4)))
+                .hasMessageContaining("use a larger version");
+        get(leader.changeMembers(replicas(1, 2), replicas(), 5));
+        assertThat(leader.status().configuration().voters()).isEqualTo(replicas(1, 2));
+    }
+
+    @Test
     void commandsThatLookLikeThoseOfSessionsStayBare() throws IOException {
         Bytes command = Bytes.wrap(new byte[] {1, 0, 0, 0, 8});
         List<Bytes> applied = new CopyOnWriteArrayList<>();
