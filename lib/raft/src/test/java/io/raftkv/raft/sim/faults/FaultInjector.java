@@ -140,9 +140,11 @@ public final class FaultInjector {
                 default -> {
                     long now = world.nowNanos();
                     network.clog(victim.id(), leader.id(), now + SimWorld.millis(780) + world.exponential(100e6));
-                    world.after(
-                            SimWorld.millis(120),
-                            () -> network.clog(leader.id(), victim.id(), now + SimWorld.seconds(2)));
+                    world.after(SimWorld.millis(120), () -> {
+                        if (!stopped) {
+                            network.clog(leader.id(), victim.id(), now + SimWorld.seconds(2));
+                        }
+                    });
                 }
             }
             healLater();
