@@ -18,7 +18,8 @@ import java.util.function.ToLongFunction;
  * @param voters the voters; in a joint configuration the new ones (C_new)
  * @param oldVoters the voters that are being replaced (C_old); empty unless the configuration is joint
  * @param learners replicas that receive the log, but neither vote nor count for a majority
- * @param mapVersion version of the plan that requested this configuration, 0 for the initial one
+ * @param mapVersion version of the plan that requested this configuration, 0 for the initial one. A request for the
+ *     present members may raise it: see {@link RaftGroup#changeMembers(SortedSet, long, Completion)}
  * @param retired by server, the highest incarnation that has left the group. That incarnation and all lower ones never
  *     return, because their data, and with it their votes, may be deleted
  * @param leaseMs milliseconds for which a voter elects no other leader after a message from the present one, so that

@@ -251,7 +251,7 @@ public interface RaftGroup {
 
     /**
      * Stops a membership change at its present step and removes the learners that have not become voters. Callers of
-     * {@link #changeMembers} receive {@link RaftException.ChangeRefused}.
+     * {@link #changeMembers} receive {@link RaftException.ChangeRefused}. If learners were removed, the next change needs a new version.
      *
      * @param completion receives null when no learners are left, also if there was nothing to stop;
      *     {@link RaftException.ChangeRefused} if the last new voters already take part in decisions, as the change can

@@ -144,8 +144,8 @@ final class MembershipChange {
             boolean isSame =
                     plan.voters().equals(request.voters()) && plan.readOnly().equals(request.readOnly());
             return isSame ? null : Outcome.UNDER_WAY;
-        } else if (current.isJoint()) {
-            return sameVoters && current.learners().containsAll(request.readOnly()) ? null : Outcome.UNDER_WAY;
+        } else if (current.isJoint() && !(sameVoters && current.learners().containsAll(request.readOnly()))) {
+            return Outcome.UNDER_WAY;
         } else if (sameVoters && current.learners().equals(request.readOnly())) {
             return null;
         }
@@ -248,9 +248,12 @@ final class MembershipChange {
         }
         Step step = nextStep(current, wanted.voters());
         SortedSet<ReplicaId> learners = union(step.joining(), wanted.readOnly());
-        if (!current.learners().equals(learners)) {
-            // Learners show the next leader that this plan is in progress. Without them the request needs a newer
-            // version.
+        // Learners show the next leader that this plan is in progress. Without them the request needs a newer version.
+        // So a plan with the present version keeps them until its joint configuration.
+        boolean keepsLearners = learners.isEmpty()
+                && wanted.mapVersion() == current.mapVersion()
+                && !current.voters().equals(step.voters());
+        if (!current.learners().equals(learners) && !keepsLearners) {
             long version = learners.isEmpty() ? current.mapVersion() : wanted.mapVersion();
             log.append(current.next(current.voters(), none(), learners, Math.max(current.mapVersion(), version)));
         } else if (keepUp(step.joining()) && isMajorityAlive(step.voters()) && !waitsForReader(current, step)) {
