@@ -239,7 +239,7 @@ public interface RaftGroup {
     /**
      * Like {@link #changeMembers(SortedSet, long)}, and keeps {@code readOnly} as learners. They receive the log and serve
      * {@link ReadMode#ANY}, but never vote or lead. Other learners are removed, also by the calls without this argument and by
-     * {@link #abortChange}. A change in progress with a smaller {@code mapVersion} ends, and this one takes its place.
+     * {@link #abortChange}. A change in progress with a smaller {@code mapVersion} ends, unless the group refuses this one.
      *
      * @param readOnly may become voters later. {@link RaftException.ChangeRefused} if one of them is a voter now
      */

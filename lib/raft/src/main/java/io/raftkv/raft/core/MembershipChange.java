@@ -117,13 +117,13 @@ final class MembershipChange {
     }
 
     void begin(Input.ChangeMembers request) {
-        if (plan != null && request.replaces() && request.mapVersion() > plan.mapVersion()) {
-            end(Outcome.ABORTED);
-        }
-        Outcome refusal = refusal(request);
+        boolean replaces = plan != null && request.replaces() && request.mapVersion() > plan.mapVersion();
+        Outcome refusal = refusal(request, replaces);
         if (refusal != null) {
             complete(request.token(), refusal);
             return;
+        } else if (replaces) {
+            end(Outcome.ABORTED);
         }
         if (plan == null) {
             plan = new Plan(request.voters(), request.readOnly(), request.mapVersion(), new ArrayList<>());
@@ -136,11 +136,11 @@ final class MembershipChange {
     }
 
     /** Returns why the request must be refused. Null if the group can carry it out, or already does. */
-    private @Nullable Outcome refusal(Input.ChangeMembers request) {
+    private @Nullable Outcome refusal(Input.ChangeMembers request, boolean replaces) {
         Configuration current = state.configuration();
         boolean sameVoters = current.voters().equals(request.voters());
         boolean hasLearners = !current.learners().isEmpty();
-        if (plan != null) {
+        if (plan != null && !replaces) {
             boolean isSame =
                     plan.voters().equals(request.voters()) && plan.readOnly().equals(request.readOnly());
             return isSame ? null : Outcome.UNDER_WAY;
@@ -203,7 +203,7 @@ final class MembershipChange {
             return;
         }
         Configuration current = state.configuration();
-        settled(current);
+        settled();
         if (current.isJoint()) {
             leaveJoint(current);
         } else if (plan != null) {
@@ -211,12 +211,12 @@ final class MembershipChange {
         }
     }
 
-    /** Notifies the replicas that {@code current} has removed. Does so once for each committed configuration. */
-    private void settled(Configuration current) {
+    /** Notifies the replicas that have been removed. Does so once for each committed configuration. */
+    private void settled() {
         long index = state.configurationIndex();
         if (index != settledIndex) {
             settledIndex = index;
-            removed = current.isJoint() ? new TreeSet<>() : state.configurations.removedMembers();
+            removed = state.configurations.removedMembers();
             notifyAgainAt = state.now();
             notifyRemoved();
         }

@@ -63,11 +63,8 @@ final class Scenario {
                 step(number(words[0]), new Input.Paused());
             }
             case "propose" -> step(number(words[0]), new Input.Propose(token++, 0, 0, List.of(Bytes.utf8(words[1]))));
-            case "change" ->
-                step(
-                        number(words[0]),
-                        new Input.ChangeMembers(
-                                token++, new TreeSet<>(ids(words[1])), number(option(words, "version", "1"))));
+            case "change" -> change(words, false);
+            case "replace" -> change(words, true);
             case "abort" -> step(number(words[0]), new Input.AbortChange(token++));
             case "transfer" ->
                 step(number(words[0]), new Input.TransferLeadership(ScenarioReplica.id(number(words[1]))));
@@ -118,6 +115,13 @@ final class Scenario {
 
     private static int number(String word) {
         return Integer.parseInt(word);
+    }
+
+    private void change(String[] words, boolean replaces) {
+        int version = number(option(words, "version", "1"));
+        step(
+                number(words[0]),
+                new Input.ChangeMembers(token++, new TreeSet<>(ids(words[1])), new TreeSet<>(), version, replaces));
     }
 
     private static String option(String[] words, String name, String otherwise) {
