@@ -557,6 +557,7 @@ public final class SimNode {
      */
     public void pause(long nanos, long countedNanos) {
         process.pause(world.nowNanos(), nanos, countedNanos);
+        world.faultLastsUntil(world.nowNanos() + nanos);
     }
 
     public void jumpWallClock() {
@@ -567,13 +568,12 @@ public final class SimNode {
         process.setClockError(-HOUR_MS);
     }
 
-    /** Cancels planned power losses and disk errors, slow disks and pauses. */
+    /** Cancels planned power losses and disk errors, and slow disks. A pause lasts until its end. */
     public void endFaults() {
         disk.setSyncNanos(normalForceNanos());
         disk.stall(0);
         disk.losePowerAfter(-1);
         disk.failAfter(null, 0, () -> {});
-        process.resume(world.nowNanos());
     }
 
     @Override

@@ -39,21 +39,19 @@ public final class SimProcess {
         return pausedUntil > worldNanos;
     }
 
-    /** Pauses the process for {@code nanos}. Its clock counts only the first {@code countedNanos}. */
+    /**
+     * Pauses the process for {@code nanos}. Its clock counts only the first {@code countedNanos}. No pause ends early, because the events
+     * that it has delayed would stay late: the process would run without its timers.
+     */
     public void pause(long worldNanos, long nanos, long countedNanos) {
-        resume(worldNanos);
+        if (isPaused(worldNanos + nanos)) {
+            return;
+        }
+        // The rest of the present pause is not subtracted from the clock twice.
+        uncountedNanos -= Math.min(uncountedOfPause, Math.max(0, pausedUntil - worldNanos));
         pausedUntil = worldNanos + nanos;
         uncountedOfPause = Math.max(0, nanos - countedNanos);
         uncountedNanos += uncountedOfPause;
-    }
-
-    /**
-     * Ends a pause, possibly early. The remaining time is not subtracted from the clock, which would go back otherwise.
-     */
-    public void resume(long worldNanos) {
-        uncountedNanos -= Math.min(uncountedOfPause, Math.max(0, pausedUntil - worldNanos));
-        uncountedOfPause = 0;
-        pausedUntil = 0;
     }
 
     /** Returns the monotonic clock of this process. */

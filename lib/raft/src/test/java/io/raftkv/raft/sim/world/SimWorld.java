@@ -131,7 +131,6 @@ public final class SimWorld {
         if (process != null && process.pausedUntil() > nowNanos) {
             // The sequence number is unchanged, so delayed events keep their order.
             event.time = process.pausedUntil();
-            faultLastsUntil(event.time);
             events.add(event);
             return;
         }
