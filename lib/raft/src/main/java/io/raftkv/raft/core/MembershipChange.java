@@ -217,6 +217,11 @@ final class MembershipChange {
         if (index != settledIndex) {
             settledIndex = index;
             removed = state.configurations.removedMembers();
+            if (state.configuration().isJoint()) {
+                // Replicas that were removed earlier get their notice with the final configuration.
+                Configuration previous = state.configurations.at(index - 1).configuration();
+                removed.retainAll(previous.members());
+            }
             notifyAgainAt = state.now();
             notifyRemoved();
         }
