@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes values, replies and requests into one buffer. The buffer goes to {@code sink}, which owns it then, when it is
- * full or when {@link #drain} is called. Large bulk strings go to {@code sink} without a copy.
+ * full or when {@link #drain} is called.
  *
  * <p>Threads: the connection's loop.
  */
@@ -24,7 +24,8 @@ final class RespEncoder {
     private static final int FULL_BYTES = FULL_BUFFER_BYTES - 128;
     private static final int FIRST_BYTES = 1024;
     private static final int FIRST_HEAP_BYTES = 64;
-    // From this size on, a separate buffer is cheaper than a copy.
+    // From this size on, toBytes wraps a string. For a socket, Netty would copy it into a buffer of up to twice its
+    // size.
     private static final int LARGE_BULK_BYTES = 16 * 1024;
     // A write into a buffer costs as much as several copies into an array. So the short items of an aggregate are
     // gathered first.
@@ -46,6 +47,7 @@ final class RespEncoder {
 
     private final IntFunction<ByteBuf> buffers;
     private final Consumer<ByteBuf> sink;
+    private final int wrappedFromBytes;
     private final byte[] digits = new byte[24];
     private @Nullable ByteBuf buffer;
 
@@ -58,12 +60,13 @@ final class RespEncoder {
     private boolean isExact;
 
     RespEncoder(ByteBufAllocator allocator, Consumer<ByteBuf> sink) {
-        this(least -> allocator.ioBuffer(Math.max(least, FIRST_BYTES)), sink);
+        this(least -> allocator.ioBuffer(Math.max(least, FIRST_BYTES)), sink, Integer.MAX_VALUE);
     }
 
-    private RespEncoder(IntFunction<ByteBuf> buffers, Consumer<ByteBuf> sink) {
+    private RespEncoder(IntFunction<ByteBuf> buffers, Consumer<ByteBuf> sink, int wrappedFromBytes) {
         this.buffers = buffers;
         this.sink = sink;
+        this.wrappedFromBytes = wrappedFromBytes;
     }
 
     /**
@@ -106,7 +109,8 @@ final class RespEncoder {
     }
 
     private static void encodeExactly(RespValue value, Consumer<ByteBuf> parts) {
-        RespEncoder encoder = new RespEncoder(least -> Unpooled.buffer(Math.max(least, FIRST_HEAP_BYTES)), parts);
+        RespEncoder encoder =
+                new RespEncoder(least -> Unpooled.buffer(Math.max(least, FIRST_HEAP_BYTES)), parts, LARGE_BULK_BYTES);
         encoder.protocol(3);
         encoder.isExact = true;
         encoder.value(value);
@@ -179,11 +183,10 @@ final class RespEncoder {
             gathered[gatheredBytes++] = '\n';
             return;
         }
-        if (bytes.length < LARGE_BULK_BYTES) {
-            writeGathered();
+        writeGathered();
+        if (bytes.length < wrappedFromBytes) {
             write(bytes, bytes.length);
         } else {
-            writeGathered();
             drain();
             sink.accept(Unpooled.wrappedBuffer(bytes));
         }

@@ -40,7 +40,7 @@ final class ServerConnection implements RespConnection {
     private static final int LINGER_MS = 2_000;
     private static final int LAST_WORDS_MS = 10_000;
 
-    /** Unsent bytes above which messages wait for the socket. */
+    /** Unsent bytes above which a partly filled buffer waits for the socket. */
     private static final int COLLECT_BYTES = 16 * 1024;
 
     /** See {@link #isOutputFull}. */
@@ -84,8 +84,8 @@ final class ServerConnection implements RespConnection {
     private volatile int protocol = 2;
     private boolean flushComes;
     private boolean unflushed;
-    /** Whether messages are in the encoder until the client has read earlier output. */
-    private boolean messagesWait;
+    /** Whether output is in the encoder until the client has read earlier output. */
+    private boolean outputWaits;
 
     private volatile boolean pushesResults;
     private int pauses;
@@ -324,8 +324,8 @@ final class ServerConnection implements RespConnection {
     void drained() {
         memory.resume(replies.head());
         onProgress.run();
-        if (messagesWait) {
-            messagesWait = false;
+        if (outputWaits) {
+            outputWaits = false;
             flushSoon();
         }
     }
@@ -369,7 +369,10 @@ final class ServerConnection implements RespConnection {
     void flush() {
         flushComes = false;
         memory.countDue(replies, true);
-        encoder.drain();
+        outputWaits = collectsOutput();
+        if (!outputWaits) {
+            encoder.drain();
+        }
         if (unflushed) {
             unflushed = false;
             channel.flush();
@@ -378,6 +381,11 @@ final class ServerConnection implements RespConnection {
                 onProgress.run();
             }
         }
+    }
+
+    /** While the client reads too slowly, only full buffers go to the channel, because the budget counts only their content. */
+    private boolean collectsOutput() {
+        return memory.isDraining() && memory.unsent() > COLLECT_BYTES;
     }
 
     /** Runs a task of another thread on the loop. */
@@ -521,10 +529,9 @@ final class ServerConnection implements RespConnection {
         return true;
     }
 
-    /** While the client reads too slowly, messages are collected, because each flush needs a buffer of its own. */
     private void flushMessage() {
-        if (memory.isDraining() && memory.unsent() > COLLECT_BYTES) {
-            messagesWait = true;
+        if (collectsOutput()) {
+            outputWaits = true;
             memory.countUnsent(); // Full buffers reach the channel without a flush.
         } else {
             flushSoon();

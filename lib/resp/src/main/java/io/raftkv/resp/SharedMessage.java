@@ -81,14 +81,19 @@ final class SharedMessage extends AbstractReferenceCounted {
             this.body = body;
             this.budget = budget;
             if (budget != null) {
-                budget.add(body.readableBytes());
+                budget.add(takenBytes());
             }
+        }
+
+        /** The pool rounds the size up to a power of two. */
+        private int takenBytes() {
+            return body.writerIndex() + body.maxFastWritableBytes();
         }
 
         @Override
         protected void deallocate() {
             if (budget != null) {
-                budget.add(-body.readableBytes());
+                budget.add(-takenBytes());
             }
             body.release();
         }

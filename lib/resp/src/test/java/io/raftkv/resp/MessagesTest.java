@@ -128,7 +128,9 @@ class MessagesTest {
         byte[] large = new byte[100_000];
         send("a\r\n");
         SharedMessage message = new SharedMessage(connection, TestBytes.bytes("x"), large);
-        assertThat(output.held()).isGreaterThan(large.length);
+        assertThat(output.held())
+                .isGreaterThan(large.length)
+                .isEqualTo(message.body().writerIndex() + message.body().maxFastWritableBytes());
         connection.deliver(message);
         connection.setProtocol(3);
         connection.deliver(message);

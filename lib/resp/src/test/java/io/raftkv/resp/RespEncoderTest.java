@@ -46,7 +46,7 @@ class RespEncoderTest {
 
     /** The budget of a server counts the content of buffers, and the process pays for their capacity. */
     @ParameterizedTest
-    @ValueSource(ints = {30, 1_000, 11_000, 16_383})
+    @ValueSource(ints = {30, 1_000, 11_000, 16_383, 17_000, 99_000})
     void fillsTheBuffersOfALongReply(int valueBytes) {
         List<ByteBuf> parts = new ArrayList<>();
         RespEncoder encoder = new RespEncoder(HEAP, parts::add);
@@ -93,18 +93,6 @@ class RespEncoderTest {
     void refusesAPushInResp2() {
         assertThatThrownBy(() -> encode(2, RespValue.push("event"))).isInstanceOf(IllegalStateException.class);
         assertThat(encode(3, RespValue.push("event", array()))).isEqualTo(">2\r\n$5\r\nevent\r\n*0\r\n");
-    }
-
-    @Test
-    void passesLargeBulksOnWithoutCopy() {
-        byte[] large = new byte[100_000];
-        List<ByteBuf> parts = new ArrayList<>();
-        RespEncoder encoder = new RespEncoder(HEAP, parts::add);
-        encoder.bulk(large);
-        encoder.drain();
-        assertThat(parts).hasSize(3);
-        assertThat(parts.get(1).array()).isSameAs(large);
-        parts.forEach(ByteBuf::release);
     }
 
     @Test

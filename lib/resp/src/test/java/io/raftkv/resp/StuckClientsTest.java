@@ -4,6 +4,7 @@ import static io.raftkv.resp.TestBytes.buffer;
 import static io.raftkv.resp.TestBytes.words;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -116,6 +117,31 @@ class StuckClientsTest {
 
         settle();
         assertThat(clients).map(client -> client.channel.isOpen()).containsExactly(false, true, true);
+    }
+
+    /** The budget counts the content of buffers, and the process pays for their capacity. */
+    @ParameterizedTest
+    @ValueSource(ints = {9_000, 17_000, 33_000})
+    void unreadRepliesFillTheirBuffersAndArriveWhole(int valueBytes) {
+        int count = 20;
+        Client client = new Client("later\r\n".repeat(count));
+        client.clientReads = false;
+        for (Reply reply : client.due) {
+            reply.bulk(new byte[valueBytes]);
+            settle();
+        }
+
+        client.clientReads = true;
+        client.channel.flush();
+        settle();
+        StringBuilder sent = new StringBuilder();
+        long capacity = 0;
+        for (ByteBuf part; (part = client.channel.readOutbound()) != null; part.release()) {
+            capacity += part.capacity();
+            sent.append(TestBytes.text(part));
+        }
+        assertThat(sent).hasToString(("$" + valueBytes + "\r\n" + "\0".repeat(valueBytes) + "\r\n").repeat(count));
+        assertThat(capacity).isLessThan(sent.length() + (64 << 10));
     }
 
     @Test
