@@ -34,8 +34,10 @@ public final class ServerMemory {
     private static final long BASE_BYTES = 11_000_000;
     /** The heap of each further event loop: its statistics by hash slot, and the caches of Netty. */
     private static final long LOOP_BYTES = 512 << 10;
-    /** By default, event loops take at most this part of the heap. A small container may count all cores of its host. */
-    private static final int LOOPS_PART = 32;
+    /** The event loops for which every server has room. */
+    private static final int FIRST_LOOPS = 7;
+    /** Allows a further loop, which also keeps about 3 MiB of buffers outside the heap. A small container may count all cores of its host. */
+    private static final long HEAP_BYTES_PER_LOOP = 128 << 20;
     /** Data leave this much for requests and replies, so that the largest value can be read; or a 32nd of the heap. */
     private static final long WORK_BYTES = 10 << 20;
 
@@ -166,9 +168,9 @@ public final class ServerMemory {
                 System::nanoTime);
     }
 
-    /** Returns the number of event loops for which the heap has room. */
+    /** Returns the number of event loops for which the memory has room. */
     public int mostLoops() {
-        return (int) Math.min(Integer.MAX_VALUE, heapBytes() / LOOPS_PART / LOOP_BYTES);
+        return (int) Math.min(Integer.MAX_VALUE, FIRST_LOOPS + heapBytes() / HEAP_BYTES_PER_LOOP);
     }
 
     /** Counts the heap of the server's event loops. Must be called once. */

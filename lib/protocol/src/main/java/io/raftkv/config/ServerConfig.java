@@ -132,8 +132,8 @@ public record ServerConfig(
 
         @Setting(
                 text =
-                        "The number of event loops. 0: one less than the number of cores, at least one, and at most one for each"
-                                + " 16 MiB of heap. Each shard belongs to one event loop.",
+                        "The number of event loops. 0: one less than the number of cores, at least one, and at most 7 plus one for each"
+                                + " 128 MiB of heap. Each shard belongs to one event loop.",
                 max = 256,
                 defaultValue = "0")
         @RedisName("io-threads")
