@@ -25,6 +25,11 @@ elastic="-Draftkv.heap.elastic=true -XX:MaxNewSize=200m -XX:MinHeapFreeRatio=30 
 # address, archived classes stay pages of a file, which the system can drop.
 frugal="-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=10 -XX:ParallelGCThreads=2 -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0"
 
+# For a node with little memory to spare. A thread of the optimizing compiler can take 42 MiB, so it gets one, where a large host has 12.
+# Netty would keep up to 8 MiB of free buffers for each size and event loop, and 16 MiB of large ones for each core.
+few_compilers=-XX:CICompilerCount=2 all_compilers_mib=512
+tight="-Dio.netty.allocator.threadLocalChunkCacheMaxBytes=524288 -Dio.netty.allocator.chunkReuseQueueCapacity=4"
+
 # A node needs this much for classes, code and threads. Its heap may take 11 of 13 parts of the rest: unread replies take an eighth of the heap's
 # size, and the collector and the kernel need tables for it.
 outside_mib=176 heap_parts=11 all_parts=13
@@ -40,6 +45,7 @@ note_options() { # the text of variables or of a file
                 serial='' g1='' has_tuning=true ;;
             -Xmx* | -XX:MaxHeapSize=* | -XX:M??RAMPercentage=* | -XX:M??RAMFraction=*) has_largest=true ;;
             -Xms* | -XX:InitialHeapSize=* | -XX:MinHeapSize=*) has_initial=true size_flags="$size_flags $option" ;;
+            -XX:CICompilerCount=*) few_compilers='' ;;
             -XX:InitialRAM*) has_initial=true ;;
             -XX:MaxRAM=* | -XX:?UseContainerSupport) size_flags="$size_flags $option" ;;
             -Xmn* | -XX:*New[SR]* | -XX:M??HeapFreeRatio=* | -Xm??f* | -XX:*G1* | -XX:Initiating*) has_tuning=true ;;
@@ -83,6 +89,7 @@ heap_flags() { # command, MiB of heap that maxmemory needs
         heap=$((heap > initial ? heap : initial))
         missing=$((($2 > heap ? $2 : heap) - room))
         [ $missing -le 0 ] || echo "-Draftkv.missing.mib=$((missing * all_parts / heap_parts + 1))"
+        [ $((room - heap)) -ge $((all_compilers_mib + heap / 8)) ] || echo "$tight $few_compilers"
         echo "-Xmx${heap}m"
         least=48 # An idle process touches all of its young generation in time.
     fi

@@ -45,6 +45,8 @@ class ContainerLimitIT {
 
     private static final int BATCH = 50;
     private static final byte[] VALUE = new byte[8_000];
+    /** A buffer of its own would have almost twice this size. */
+    private static final byte[] AWKWARD_VALUE = new byte[17_000];
 
     @TempDir
     Path folder;
@@ -79,6 +81,16 @@ class ContainerLimitIT {
         assertLimitHolds(2_048, JavaOptions.cores(), "2gb");
     }
 
+    @Test
+    void theLargestHeapOnALargeHost() throws Exception {
+        assertLimitHolds(2_048, 64, "2gb");
+    }
+
+    @Test
+    void theSmallestContainerWithTheOptimizingCompiler() throws Exception {
+        assertLimitHolds(448, 64, "2gb");
+    }
+
     private void assertLimitHolds(int limitMib, int cores, String maxmemory) throws Exception {
         try (NodeProcess node = new NodeProcess(folder.resolve(NodeProcess.DEFAULT_FOLDER))) {
             // With the compilers that the launcher chooses.
@@ -93,13 +105,13 @@ class ContainerLimitIT {
                 await(node, () -> number(operator.require("INFO", "stats").asText(), "evicted_keys") > 0);
                 report("full");
 
-                stall(node, operator, limitMib / 2);
+                stall(node, operator, VALUE, limitMib / 2);
                 report("slow readers");
                 Build.PRESENT.run(
                         "backup", node.config(), folder.resolve("backup").toString());
                 report("backup");
 
-                stall(node, operator, limitMib / 2);
+                stall(node, operator, AWKWARD_VALUE, limitMib / 4);
                 operator.require("BGSAVE");
                 await(node, () -> Files.exists(folder.resolve("dump.rdb")));
                 report("save");
@@ -131,9 +143,9 @@ class ContainerLimitIT {
     }
 
     /** Replaces the clients that do not read, and waits until their replies have used up the memory for clients. */
-    private void stall(NodeProcess node, Connection operator, int valuesOfReply) throws IOException {
+    private void stall(NodeProcess node, Connection operator, byte[] value, int valuesOfReply) throws IOException {
         readers.forEach(Connection::close);
-        operator.require("SET", "hot", VALUE);
+        operator.require("SET", "hot", value);
         long before = disconnected(node);
         for (int i = 0; i < SLOW_READERS; i++) {
             Connection reader = new Connection(node.plainPort);

@@ -65,6 +65,19 @@ class LauncherHeapIT {
     }
 
     @ParameterizedTest
+    @CsvSource(textBlock = """
+            -XX:MaxRAM=1g,                       node,                 2
+            -XX:MaxRAM=2g,                       node,                 12
+            -XX:MaxRAM=2g,                       node --maxmemory 1gb, 2
+            -XX:MaxRAM=1g -XX:CICompilerCount=4, node,                 4
+            """)
+    void theCompilersFitBesideTheHeap(String options, String line, int threads) throws Exception {
+        String printed = " -XX:ActiveProcessorCount=16 -XX:+PrintFlagsFinal";
+        assertThat(flags("JAVA_TOOL_OPTIONS", options + printed, line))
+                .containsPattern(" CICompilerCount += " + threads + " ");
+    }
+
+    @ParameterizedTest
     @CsvSource({"-XX:MaxRAM=2g, 5", "-Xmx1g, 5", "-XX:G1ReservePercent=20, 20"})
     void theReserveOfTheCollectorLeavesRoomForNewObjects(String options, int percent) throws Exception {
         assertThat(flags("JAVA_TOOL_OPTIONS", options, "server").lines())
