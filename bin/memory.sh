@@ -34,6 +34,9 @@ tight="-Dio.netty.allocator.threadLocalChunkCacheMaxBytes=524288 -Dio.netty.allo
 # size, and the collector and the kernel need tables for it.
 outside_mib=176 heap_parts=11 all_parts=13
 
+# The indexes and write buffers of RocksDB. They lower only the heap that maxmemory asks for, because a small heap leaves them room.
+rocksdb_mib=100
+
 has_largest=false has_initial=false has_tuning=false size_flags=
 note_options() { # the text of variables or of a file
     for option in $1; do
@@ -83,13 +86,16 @@ heap_flags() { # command, MiB of heap that maxmemory needs
             echo "$frugal"
         fi
         room=$(((memory - outside) * heap_parts / all_parts))
-        heap=$(($2 > 144 ? $2 : 144))
+        most=$room
+        [ "${raftkv_has_rocksdb:-}" != true ] || most=$((room - rocksdb_mib * heap_parts / all_parts))
+        heap=$(($2 < most ? $2 : most))
+        heap=$((heap > 144 ? heap : 144))
         heap=$((heap < room ? heap : room))
         heap=$((heap > memory / 2 ? heap : memory / 2))
         heap=$((heap > initial ? heap : initial))
-        missing=$((($2 > heap ? $2 : heap) - room))
+        missing=$(($2 > heap ? $2 - most : heap - room))
         [ $missing -le 0 ] || echo "-Draftkv.missing.mib=$((missing * all_parts / heap_parts + 1))"
-        [ $((room - heap)) -ge $((all_compilers_mib + heap / 8)) ] || echo "$tight $few_compilers"
+        [ $((most - heap)) -ge $((all_compilers_mib + heap / 8)) ] || echo "$tight $few_compilers"
         echo "-Xmx${heap}m"
         least=48 # An idle process touches all of its young generation in time.
     fi

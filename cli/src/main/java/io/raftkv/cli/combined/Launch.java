@@ -3,6 +3,7 @@ package io.raftkv.cli.combined;
 import io.raftkv.cli.conf.ConfArguments;
 import io.raftkv.cli.conf.Directive;
 import io.raftkv.cli.console.Console;
+import io.raftkv.config.StorageEngine;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -49,7 +50,7 @@ record Launch(Console console) {
     void printVariables(List<String> arguments) throws IOException {
         List<Directive> directives = ConfArguments.read(arguments);
         NodeSettings settings = new NodeSettings(directives);
-        console.out().println("raftkv_needed_mib=" + (MachineLimits.neededHeapBytes(settings) >> 20));
+        memoryVariables(settings).forEach(console.out()::println);
         ProcessSettings process = ProcessSettings.of(settings, console);
         if (process.isDaemon()) {
             console.out().println("raftkv_daemon_output=" + Objects.toString(process.logFile(), "/dev/null"));
@@ -60,9 +61,16 @@ record Launch(Console console) {
     /** The same for {@link StartCheck}, which gets the heap of a start, and reports the wrong directives itself. */
     void printVariablesOfCheck(List<String> arguments) throws IOException {
         List<Directive> directives = ConfArguments.read(arguments);
-        long heapBytes = StartCheck.withoutRefused(directives, MachineLimits::neededHeapBytes, refused -> {});
-        console.out().println("raftkv_needed_mib=" + (heapBytes >> 20));
+        StartCheck.withoutRefused(directives, Launch::memoryVariables, refused -> {})
+                .forEach(console.out()::println);
         passOn(directives);
+    }
+
+    private static List<String> memoryVariables(NodeSettings settings) {
+        return List.of(
+                "raftkv_needed_mib=" + (MachineLimits.neededHeapBytes(settings) >> 20),
+                "raftkv_has_rocksdb="
+                        + (settings.server().get("engine", StorageEngine.class) == StorageEngine.ROCKSDB));
     }
 
     private void passOn(List<Directive> directives) throws IOException {

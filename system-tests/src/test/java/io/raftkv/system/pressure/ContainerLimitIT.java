@@ -66,43 +66,59 @@ class ContainerLimitIT {
 
     @Test
     void theSmallestContainer() throws Exception {
-        assertLimitHolds(256, JavaOptions.cores(), "0");
+        assertLimitHolds(256, JavaOptions.cores(), "0", "memory");
     }
 
     /** A container without a limit for the CPU counts all cores of its host. */
     @Test
     void theSmallestContainerOnALargeHost() throws Exception {
-        assertLimitHolds(256, 64, "0");
+        assertLimitHolds(256, 64, "0", "memory");
     }
 
     /** The node asks for more than fits, and so gets the largest heap that the launcher allows. */
     @Test
     void theLargestHeapOfTwoGibibytes() throws Exception {
-        assertLimitHolds(2_048, JavaOptions.cores(), "2gb");
+        assertLimitHolds(2_048, JavaOptions.cores(), "2gb", "memory");
     }
 
     @Test
     void theLargestHeapOnALargeHost() throws Exception {
-        assertLimitHolds(2_048, 64, "2gb");
+        assertLimitHolds(2_048, 64, "2gb", "memory");
     }
 
     @Test
     void theSmallestContainerWithTheOptimizingCompiler() throws Exception {
-        assertLimitHolds(448, 64, "2gb");
+        assertLimitHolds(448, 64, "2gb", "memory");
     }
 
-    private void assertLimitHolds(int limitMib, int cores, String maxmemory) throws Exception {
+    @Test
+    void theLargestHeapBesideRocksDb() throws Exception {
+        assertLimitHolds(1_024, JavaOptions.cores(), "2gb", "rocksdb");
+    }
+
+    private void assertLimitHolds(int limitMib, int cores, String maxmemory, String engine) throws Exception {
         try (NodeProcess node = new NodeProcess(folder.resolve(NodeProcess.DEFAULT_FOLDER))) {
             // With the compilers that the launcher chooses.
             String options = "-XX:MaxRAM=" + limitMib + "m -XX:ActiveProcessorCount=" + cores;
             node.launchWith(
-                    options, withoutClassArchive(), "--maxmemory", maxmemory, "--maxmemory-policy", "allkeys-lru");
+                    options,
+                    withoutClassArchive(),
+                    "--maxmemory",
+                    maxmemory,
+                    "--maxmemory-policy",
+                    "allkeys-lru",
+                    "--engine",
+                    engine);
             node.awaitStart();
             Future<?> watch = repeat(() -> measure(node.process));
             try (Connection writer = new Connection(node.plainPort);
                     Connection operator = new Connection(node.plainPort)) {
                 Future<?> writes = repeat(() -> write(writer));
-                await(node, () -> number(operator.require("INFO", "stats").asText(), "evicted_keys") > 0);
+                if (engine.equals("rocksdb")) {
+                    await(node, () -> written.get() * VALUE.length >> 20 > limitMib);
+                } else {
+                    await(node, () -> number(operator.require("INFO", "stats").asText(), "evicted_keys") > 0);
+                }
                 report("full");
 
                 stall(node, operator, VALUE, limitMib / 2);

@@ -44,6 +44,8 @@ class LauncherHeapIT {
             -XX:MaxRAM=2g -Xms1200m,               node,                    1200, false
             -XX:MaxRAM=2g -XX:MaxRAMPercentage=75, node,                    1536, false
             -XX:MaxRAM=2g,                         server,                  512,  false
+            -XX:MaxRAM=256m, node --engine rocksdb --maxmemory 10mb,        144,  false
+            -XX:MaxRAM=2g,   node --engine rocksdb --maxmemory 1gb,         1500, true
             """)
     void theHeapFitsTheContainer(String options, String line, long heapMib, boolean warns) throws Exception {
         String flags = flags("JAVA_TOOL_OPTIONS", options, line);
@@ -67,8 +69,8 @@ class LauncherHeapIT {
     @ParameterizedTest
     @CsvSource(textBlock = """
             -XX:MaxRAM=1g,                       node,                 2
-            -XX:MaxRAM=2g,                       node,                 12
-            -XX:MaxRAM=2g,                       node --maxmemory 1gb, 2
+            -XX:MaxRAM=4g,                       node,                 12
+            -XX:MaxRAM=4g,                       node --maxmemory 2gb, 2
             -XX:MaxRAM=1g -XX:CICompilerCount=4, node,                 4
             """)
     void theCompilersFitBesideTheHeap(String options, String line, int threads) throws Exception {
