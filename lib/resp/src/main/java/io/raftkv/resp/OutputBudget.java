@@ -49,6 +49,8 @@ final class OutputBudget {
     private final AtomicLong held = new AtomicLong();
     /** The part of {@link #held} that waits for sockets. */
     private final AtomicLong unsent = new AtomicLong();
+    /** The connections that have such output. */
+    private final AtomicInteger withUnsent = new AtomicInteger();
     /** Not part of {@link #held}, because the commands in this input may have to wait for memory. */
     private final AtomicLong keptInput = new AtomicLong();
 
@@ -179,10 +181,16 @@ final class OutputBudget {
         }
     }
 
-    /** Like {@link #add}, for output that a socket has not accepted yet. */
-    void addUnsent(long bytes) {
-        unsent.addAndGet(bytes);
-        add(bytes);
+    /** Changes the memory of the output that one socket has not accepted yet. */
+    void changeUnsent(long before, long now) {
+        withUnsent.addAndGet(Long.signum(now) - Long.signum(before));
+        unsent.addAndGet(now - before);
+        add(now - before);
+    }
+
+    /** Returns the budget divided by the connections that have unsent output. */
+    long shareBytes() {
+        return maxBytes / Math.max(1, withUnsent.get());
     }
 
     /** Calls {@code retry} once, after other connections have released memory, or at the next {@link #wake()}. */

@@ -42,8 +42,11 @@ final class ReplyMemory {
     static final int COPIES_OF_DUE = 2;
     /** The objects that follow a command to its shard and back. */
     private static final int COMMAND_BYTES = 400;
+    /** The objects of a large {@link SharedMessage} in the output of one connection. The budget counts them twice, to spare the heap. */
+    private static final int DELIVERY_BYTES = 500;
 
     private final Channel channel;
+    private final RespEncoder encoder;
     private final BackPressure limits;
     private final OutputBudget server;
     private final Account account;
@@ -61,10 +64,13 @@ final class ReplyMemory {
 
     private final ArrayDeque<PendingReply> parked = new ArrayDeque<>();
     private Runnable onDrained = () -> {};
-    /** Bytes of unsent output that are counted in {@link #server}. */
+    /** The memory of unsent output that is counted in {@link #server}. */
     private long counted;
 
-    /** Unsent bytes of large {@link SharedMessage messages}, which count themselves. */
+    /** The empty part of the last buffer of {@link #passBuffer}. */
+    private int spareBytes;
+
+    /** Unsent bytes of large {@link SharedMessage messages}, which count themselves, less what their deliveries take. */
     private long sharedBytes;
 
     /** Bytes reserved for the request that is being received; 0 if the request is small. */
@@ -100,8 +106,9 @@ final class ReplyMemory {
     /** The time of the last call of {@link #isStalled}. */
     private long lookedNanos;
 
-    ReplyMemory(Channel channel, BackPressure limits, OutputBudget server) {
+    ReplyMemory(Channel channel, RespEncoder encoder, BackPressure limits, OutputBudget server) {
         this.channel = channel;
+        this.encoder = encoder;
         this.limits = limits;
         this.server = server;
         this.account = server.account();
@@ -129,7 +136,8 @@ final class ReplyMemory {
      * so that it cannot stop itself.
      */
     boolean isUsedUp() {
-        return reserved.get() - requestBytes >= limits.maxBytes() || server.isFull() && unsent() > SMALL_OUTPUT_BYTES;
+        return reserved.get() - requestBytes >= limits.maxBytes()
+                || server.isFull() && Math.max(unsent(), counted) > SMALL_OUTPUT_BYTES;
     }
 
     /**
@@ -456,9 +464,27 @@ final class ReplyMemory {
         return drainIsWatched;
     }
 
-    /** Notes that a part of a large message was written, or sent if {@code bytes} is negative. */
-    void shared(int bytes) {
-        sharedBytes += bytes;
+    /**
+     * Passes the buffer of the encoder to the channel, unless the client reads too slowly. Then only full buffers follow, because thousands of
+     * partly filled ones would take far more memory than their content.
+     */
+    boolean passBuffer() {
+        if (!drainIsWatched) {
+            spareBytes = encoder.spareBytes();
+            encoder.drain();
+        }
+        return !drainIsWatched;
+    }
+
+    /** Notes that a large message is written, and that the connection needs so many bytes less than a copy would take. */
+    void deliveryBegins(int savedBytes) {
+        sharedBytes += savedBytes - 2 * DELIVERY_BYTES;
+        account.add(DELIVERY_BYTES);
+    }
+
+    void deliveryEnds(int savedBytes) {
+        sharedBytes -= savedBytes - 2 * DELIVERY_BYTES;
+        account.release(DELIVERY_BYTES);
     }
 
     /**
@@ -466,7 +492,12 @@ final class ReplyMemory {
      * cannot wait.
      */
     boolean mustRelieve(long unreadBytes) {
-        return server.isFull() && unreadBytes > RELIEVED_BYTES;
+        return server.isFull() && (unreadBytes > RELIEVED_BYTES || holdsItsShare());
+    }
+
+    /** Thousands of clients can use up the budget, although each of them holds little. Half counts, because the share grows as they leave. */
+    private boolean holdsItsShare() {
+        return drainIsWatched && counted >= server.shareBytes() / 2;
     }
 
     /** Counts the output that the socket has not accepted yet, and again when it has. Called after each flush. */
@@ -481,9 +512,12 @@ final class ReplyMemory {
     }
 
     void countUnsent() {
-        long unsent = Math.max(0, unsent() - sharedBytes);
-        if (!ended && unsent != counted) {
-            count(unsent);
+        long unsent = unsent();
+        long taken = unsent == 0
+                ? 0
+                : Math.max(0, unsent - sharedBytes) + spareBytes + encoder.bufferedBytes() + encoder.spareBytes();
+        if (!ended && taken != counted) {
+            count(taken);
         }
     }
 
@@ -491,7 +525,7 @@ final class ReplyMemory {
         if (Math.max(unsent, counted) >= SlowReaders.LEAST_BYTES) {
             server.slowReaders.count(channel, unsent);
         }
-        server.addUnsent(unsent - counted);
+        server.changeUnsent(counted, unsent);
         counted = unsent;
     }
 
@@ -511,7 +545,7 @@ final class ReplyMemory {
         long unread = buffer == null ? 0 : buffer.totalPendingWriteBytes() - buffer.currentProgress();
         long now = System.nanoTime();
         // Equal numbers prove nothing if the last check was long ago.
-        if (unread < MIN_PROGRESS_BYTES
+        if (unread < MIN_PROGRESS_BYTES && !holdsItsShare()
                 || Math.abs(unread + keptInputBytes - stalledBytes) >= MIN_PROGRESS_BYTES
                 || now - lookedNanos > MAX_LOOK_NANOS) {
             stalledBytes = unread + keptInputBytes;

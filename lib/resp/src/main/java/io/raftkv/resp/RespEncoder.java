@@ -149,6 +149,11 @@ final class RespEncoder {
         return buffer == null ? 0 : buffer.readableBytes();
     }
 
+    /** Returns the memory of the buffer that has no content. The pool may have rounded its size up. */
+    int spareBytes() {
+        return buffer == null ? 0 : buffer.maxFastWritableBytes();
+    }
+
     void ok() {
         if (OK.length <= gathered.length - gatheredBytes) {
             System.arraycopy(OK, 0, gathered, gatheredBytes, OK.length);

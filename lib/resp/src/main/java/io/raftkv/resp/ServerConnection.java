@@ -40,8 +40,8 @@ final class ServerConnection implements RespConnection {
     private static final int LINGER_MS = 2_000;
     private static final int LAST_WORDS_MS = 10_000;
 
-    /** Unsent bytes above which a partly filled buffer waits for the socket. */
-    private static final int COLLECT_BYTES = 16 * 1024;
+    /** So many bytes of messages are flushed at once. Otherwise a burst would be in memory for all its receivers together. */
+    private static final int BURST_BYTES = 32 * 1024;
 
     /** See {@link #isOutputFull}. */
     private static final int INPUT_PER_OUTPUT = 4;
@@ -57,6 +57,7 @@ final class ServerConnection implements RespConnection {
     private final Collection<RespConnection> peers;
     private final boolean isAtSecondPort;
     private final boolean isMember;
+    private final boolean isEncrypted;
     private final @Nullable String certificateUser;
     private final RespEncoder encoder;
     private final ReplyMemory memory;
@@ -108,11 +109,12 @@ final class ServerConnection implements RespConnection {
         this.peers = peers;
         this.isAtSecondPort = isAtSecondPort;
         this.isMember = ServerTls.isMember(channel);
+        this.isEncrypted = ServerTls.isEncrypted(channel);
         this.certificateUser = ServerTls.userOf(channel);
         this.rest = new PipelineRest(channel.eventLoop());
         this.pushLimit = new PushLimit(backPressure.maxPushBytes());
         this.encoder = new RespEncoder(channel.alloc(), this::write);
-        this.memory = new ReplyMemory(channel, backPressure, output);
+        this.memory = new ReplyMemory(channel, encoder, backPressure, output);
         this.replies = new ReplyQueue(encoder, this::repliesWritten, memory::release);
         memory.onDrained(this::drained);
         int high = backPressure.maxBytes();
@@ -369,10 +371,7 @@ final class ServerConnection implements RespConnection {
     void flush() {
         flushComes = false;
         memory.countDue(replies, true);
-        outputWaits = collectsOutput();
-        if (!outputWaits) {
-            encoder.drain();
-        }
+        outputWaits = !memory.passBuffer();
         if (unflushed) {
             unflushed = false;
             channel.flush();
@@ -380,12 +379,9 @@ final class ServerConnection implements RespConnection {
             if (memory.isDraining()) {
                 onProgress.run();
             }
+        } else if (outputWaits) {
+            memory.countUnsent();
         }
-    }
-
-    /** While the client reads too slowly, only full buffers go to the channel, because the budget counts only their content. */
-    private boolean collectsOutput() {
-        return memory.isDraining() && memory.unsent() > COLLECT_BYTES;
     }
 
     /** Runs a task of another thread on the loop. */
@@ -497,19 +493,20 @@ final class ServerConnection implements RespConnection {
             memory.countDue(replies, false);
             return;
         }
-        encoder.messageBegins();
         if (message.isLarge()) {
             int bytes = message.body().readableBytes();
+            int savedBytes = (isEncrypted ? 0 : bytes) - encoder.spareBytes(); // TLS makes a copy for each connection.
             encoder.drain();
-            unflushed = true;
+            write(SharedMessage.firstByte(protocol));
             flushes.traffic().sent(bytes);
-            memory.shared(bytes);
+            memory.deliveryBegins(savedBytes);
             ReferenceCounted body = message.retainBody();
             channel.write(message.body().retainedDuplicate()).addListener(sent -> {
-                memory.shared(-bytes);
+                memory.deliveryEnds(savedBytes);
                 body.release();
             });
         } else {
+            encoder.messageBegins();
             encoder.copy(message.body());
         }
         flushMessage();
@@ -530,11 +527,15 @@ final class ServerConnection implements RespConnection {
     }
 
     private void flushMessage() {
-        if (collectsOutput()) {
+        if (memory.isDraining()) {
             outputWaits = true;
             memory.countUnsent(); // Full buffers reach the channel without a flush.
-        } else {
-            flushSoon();
+            return;
+        }
+        flushSoon();
+        if (memory.unsent() >= BURST_BYTES) {
+            channel.flush();
+            memory.flushed();
         }
     }
 

@@ -20,6 +20,9 @@ final class SharedMessage extends AbstractReferenceCounted {
 
     private static final byte[] CRLF = {'\r', '\n'};
 
+    private static final ByteBuf FIRST_BYTES = Unpooled.unreleasableBuffer(
+            Unpooled.directBuffer(2, 2).writeByte('*').writeByte('>'));
+
     private final Encoded encoded;
     private final byte[][] items;
 
@@ -51,6 +54,11 @@ final class SharedMessage extends AbstractReferenceCounted {
     /** Returns the message for a connection that cannot send it now. */
     RespValue.Push toValue() {
         return new RespValue.Push(Arrays.stream(items).map(RespValue::bulk).toList());
+    }
+
+    /** Returns the first byte of a large message. A buffer of its own would take a thousand. */
+    static ByteBuf firstByte(int protocol) {
+        return FIRST_BYTES.slice(protocol == 3 ? 1 : 0, 1);
     }
 
     /** Returns the encoded message without its first byte. */
@@ -85,7 +93,7 @@ final class SharedMessage extends AbstractReferenceCounted {
             }
         }
 
-        /** The pool rounds the size up to a power of two. */
+        /** The pool may round the size up to a power of two. */
         private int takenBytes() {
             return body.writerIndex() + body.maxFastWritableBytes();
         }

@@ -130,6 +130,7 @@ class StuckClientsTest {
             reply.bulk(new byte[valueBytes]);
             settle();
         }
+        long counted = budget.held();
 
         client.clientReads = true;
         client.channel.flush();
@@ -141,7 +142,59 @@ class StuckClientsTest {
             sent.append(TestBytes.text(part));
         }
         assertThat(sent).hasToString(("$" + valueBytes + "\r\n" + "\0".repeat(valueBytes) + "\r\n").repeat(count));
-        assertThat(capacity).isLessThan(sent.length() + (64 << 10));
+        assertThat(capacity).isLessThan(sent.length() + (64 << 10)).isLessThan(counted + counted / 100);
+    }
+
+    @Test
+    void eachUnreadDeliveryOfASharedMessageCounts() {
+        Client client = new Client("ping\r\n");
+        client.clientReads = false;
+        SharedMessage message = new SharedMessage(client.connection, new byte[4_200]);
+        for (int i = 0; i < 1_000; i++) {
+            client.connection.deliver(message);
+        }
+        message.release();
+
+        assertThat(budget.held()).isBetween(1_000_000L, 2_000_000L);
+        assertThat(budget.account().usedBytes()).isGreaterThan(400_000);
+        client.channel.close();
+        assertThat(budget.account().usedBytes()).isZero();
+    }
+
+    @Test
+    void aBurstOfMessagesDoesNotWaitForTheEndOfTheTask() {
+        Client client = new Client("ping\r\n");
+        client.connection.holdFlush();
+        for (int i = 0; i < 1_000; i++) {
+            client.connection.message(RespValue.push("news", RespValue.bulk(new byte[1_000])));
+            assertThat(client.connection.memory().unsent()).isLessThan(64 << 10);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void manyClientsWithLittleUnreadOutputDoNotKeepTheBudget(boolean isSubscriber) {
+        RespValue.Push message = RespValue.push("news", RespValue.bulk(new byte[40_000]));
+        Client reader = new Client("ping\r\n");
+        while (!budget.isFull()) {
+            Client stuck = new Client("ping\r\n");
+            stuck.clientReads = false;
+            stuck.connection.message(message);
+            stuck.channel.runPendingTasks();
+        }
+
+        for (Client client : clients) {
+            if (isSubscriber) {
+                client.connection.message(message);
+            } else {
+                client.connection.closeIfStalled(0);
+                client.connection.closeIfStalled(0);
+            }
+        }
+
+        assertThat(reader.channel.isOpen()).isTrue();
+        assertThat(clients.get(1).channel.isOpen()).isFalse();
+        assertThat(budget.held()).isLessThan(2 * budget.maxItemBytes() + (256 << 10));
     }
 
     @Test

@@ -43,6 +43,10 @@ class ContainerLimitIT {
     /** The unread output of 50 just fits into the memory for clients within 2 GiB. */
     private static final int SLOW_READERS = 64;
 
+    private static final int SLOW_SUBSCRIBERS = 100;
+    /** Just large enough that the subscribers share it. */
+    private static final byte[] MESSAGE = new byte[4_200];
+
     private static final int BATCH = 50;
     private static final byte[] VALUE = new byte[8_000];
     /** A buffer of its own would have almost twice this size. */
@@ -132,6 +136,9 @@ class ContainerLimitIT {
                 await(node, () -> Files.exists(folder.resolve("dump.rdb")));
                 report("save");
 
+                stallSubscribers(node, operator);
+                report("slow subscribers");
+
                 readers.forEach(Connection::close);
                 long before = written.get();
                 await(node, () -> written.get() > before);
@@ -172,6 +179,22 @@ class ContainerLimitIT {
             reader.flush();
         }
         await(node, () -> disconnected(node) > before);
+    }
+
+    /** Publishes to clients that do not read, until all of them are disconnected. */
+    private void stallSubscribers(NodeProcess node, Connection operator) throws IOException {
+        readers.forEach(Connection::close);
+        for (int i = 0; i < SLOW_SUBSCRIBERS; i++) {
+            Connection subscriber = new Connection(node.plainPort);
+            readers.add(subscriber);
+            subscriber.require("SUBSCRIBE", "news");
+        }
+        await(node, () -> {
+            for (int i = 0; i < BATCH; i++) {
+                operator.require("PUBLISH", "news", MESSAGE);
+            }
+            return operator.require("PUBLISH", "news", MESSAGE).asLong() == 0;
+        });
     }
 
     private static long disconnected(NodeProcess node) throws IOException {

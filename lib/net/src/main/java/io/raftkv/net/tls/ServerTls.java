@@ -140,6 +140,11 @@ public final class ServerTls {
         return Boolean.TRUE.equals(channel.attr(IS_MEMBER).get());
     }
 
+    /** Returns whether a connection uses TLS. Valid after its first byte. */
+    public static boolean isEncrypted(Channel channel) {
+        return channel.pipeline().get(SslHandler.class) != null;
+    }
+
     /** Returns the user whom the client's certificate names; null for none. */
     public static @Nullable String userOf(Channel channel) {
         SslHandler handler = channel.pipeline().get(SslHandler.class);
