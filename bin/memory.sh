@@ -25,10 +25,12 @@ elastic="-Draftkv.heap.elastic=true -XX:MaxNewSize=200m -XX:MinHeapFreeRatio=30 
 # address, archived classes stay pages of a file, which the system can drop.
 frugal="-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=10 -XX:ParallelGCThreads=2 -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0"
 
-# For a node with little memory to spare. A thread of the optimizing compiler can take 42 MiB, so it gets one, where a large host has 12.
-# Netty would keep up to 8 MiB of free buffers for each size and event loop, and 16 MiB of large ones for each core.
+# A thread of the optimizing compiler can take 42 MiB, and a large host has 12 of them. A node without room for all gets one.
 few_compilers=-XX:CICompilerCount=2 all_compilers_mib=512
-tight="-Dio.netty.allocator.threadLocalChunkCacheMaxBytes=524288 -Dio.netty.allocator.chunkReuseQueueCapacity=4"
+
+# For a node without room for its unread replies a second time. Netty would keep up to 8 MiB of free buffers for each size and event loop, and
+# 16 MiB of large ones for each core.
+tight="-Dio.netty.allocator.threadLocalChunkCacheMaxBytes=2097152 -Dio.netty.allocator.chunkReuseQueueCapacity=4"
 
 # A node needs this much for classes, code and threads. Its heap may take 11 of 13 parts of the rest: unread replies take an eighth of the heap's
 # size, and the collector and the kernel need tables for it.
@@ -48,7 +50,8 @@ note_options() { # the text of variables or of a file
                 serial='' g1='' has_tuning=true ;;
             -Xmx* | -XX:MaxHeapSize=* | -XX:M??RAMPercentage=* | -XX:M??RAMFraction=*) has_largest=true ;;
             -Xms* | -XX:InitialHeapSize=* | -XX:MinHeapSize=*) has_initial=true size_flags="$size_flags $option" ;;
-            -XX:CICompilerCount=*) few_compilers='' ;;
+            -XX:*CICompilerCount*) few_compilers='' ;;
+            -Dio.netty.allocator.*) tight="$tight $option" ;; # The last one counts.
             -XX:InitialRAM*) has_initial=true ;;
             -XX:MaxRAM=* | -XX:?UseContainerSupport) size_flags="$size_flags $option" ;;
             -Xmn* | -XX:*New[SR]* | -XX:M??HeapFreeRatio=* | -Xm??f* | -XX:*G1* | -XX:Initiating*) has_tuning=true ;;
@@ -95,7 +98,9 @@ heap_flags() { # command, MiB of heap that maxmemory needs
         heap=$((heap > initial ? heap : initial))
         missing=$(($2 > heap ? $2 - most : heap - room))
         [ $missing -le 0 ] || echo "-Draftkv.missing.mib=$((missing * all_parts / heap_parts + 1))"
-        [ $((most - heap)) -ge $((all_compilers_mib + heap / 8)) ] || echo "$tight $few_compilers"
+        spare=$(((most - heap) * all_parts / heap_parts))
+        [ $spare -ge $all_compilers_mib ] || echo "$few_compilers"
+        [ $spare -ge $((all_compilers_mib + heap / 8)) ] || echo "$tight"
         echo "-Xmx${heap}m"
         least=48 # An idle process touches all of its young generation in time.
     fi
