@@ -240,9 +240,12 @@ class MembershipClusterTest {
         try (CoordinatorClient strayed = CoordinatorClient.open(cluster.clientConfig(node))) {
             strayed.slots("load"); // The node redirects the client to the others.
         }
-        assertThatThrownBy(() -> client.addNode(address))
+        // While the leader does not see the new node, the address names the old member, and the request changes
+        // nothing.
+        Awaitility.await().atMost(LONG).untilAsserted(() -> assertThatThrownBy(() -> client.addNode(address))
                 .hasMessageContaining("is a member with the same address")
-                .hasMessageContaining("raftkv ctl coordinator replace " + address + " " + address);
+                .hasMessageContaining("raftkv ctl coordinator replace " + address + " " + address));
+        assertThat(client.nodes().version()).isZero();
         request(() -> client.replaceNode(address, address));
         assertThat(awaitSettled().nodes())
                 .allMatch(CoordinatorNodes.Row::isVoter)
