@@ -6,6 +6,7 @@ import io.netty.channel.ChannelOutboundBuffer;
 import io.raftkv.ledger.Account;
 import io.raftkv.ledger.Claim;
 import io.raftkv.ledger.Tab;
+import io.raftkv.net.tls.ServerTls;
 import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -47,6 +48,7 @@ final class ReplyMemory {
 
     private final Channel channel;
     private final RespEncoder encoder;
+    private final boolean isEncrypted;
     private final BackPressure limits;
     private final OutputBudget server;
     private final Account account;
@@ -96,7 +98,11 @@ final class ReplyMemory {
     /** The last result of {@link #mayKeepInput} was false. */
     private boolean lacksInputMemory;
 
+    private boolean isSlowReader;
     private boolean drainIsWatched;
+    /** Whether the socket has accepted all flushed output since the last call of {@link #isStalled}. */
+    private boolean hasDrained;
+
     private boolean isAwaitingServer;
     private boolean ended;
     /** The unread bytes and those of kept input, when they last changed by {@link #MIN_PROGRESS_BYTES}. */
@@ -109,6 +115,7 @@ final class ReplyMemory {
     ReplyMemory(Channel channel, RespEncoder encoder, BackPressure limits, OutputBudget server) {
         this.channel = channel;
         this.encoder = encoder;
+        this.isEncrypted = ServerTls.isEncrypted(channel);
         this.limits = limits;
         this.server = server;
         this.account = server.account();
@@ -476,14 +483,18 @@ final class ReplyMemory {
         return !drainIsWatched;
     }
 
-    /** Notes that a large message is written, and that the connection needs so many bytes less than a copy would take. */
-    void deliveryBegins(int savedBytes) {
-        sharedBytes += savedBytes - 2 * DELIVERY_BYTES;
+    /**
+     * Notes that a large message is written.
+     *
+     * @param spareBefore the empty part of the buffer before it
+     */
+    void deliveryBegins(int messageBytes, int spareBefore) {
+        sharedBytes += messageBytes - spareBefore - 2 * DELIVERY_BYTES;
         account.add(DELIVERY_BYTES);
     }
 
-    void deliveryEnds(int savedBytes) {
-        sharedBytes -= savedBytes - 2 * DELIVERY_BYTES;
+    void deliveryEnds(int messageBytes, int spareBefore) {
+        sharedBytes -= messageBytes - spareBefore - 2 * DELIVERY_BYTES;
         account.release(DELIVERY_BYTES);
     }
 
@@ -517,20 +528,23 @@ final class ReplyMemory {
                 ? 0
                 : Math.max(0, unsent - sharedBytes) + spareBytes + encoder.bufferedBytes() + encoder.spareBytes();
         if (!ended && taken != counted) {
-            count(taken);
+            count(taken, isEncrypted ? Math.max(taken, unsent) : taken);
         }
     }
 
-    private void count(long unsent) {
-        if (Math.max(unsent, counted) >= SlowReaders.LEAST_BYTES) {
-            server.slowReaders.count(channel, unsent);
+    /** @param ownBytes also has the copies of shared messages that TLS makes. In the budget, one message to all subscribers would use it up. */
+    private void count(long takenBytes, long ownBytes) {
+        if (isSlowReader || ownBytes >= SlowReaders.LEAST_BYTES) {
+            server.slowReaders.count(channel, ownBytes);
+            isSlowReader = ownBytes >= SlowReaders.LEAST_BYTES;
         }
-        server.changeUnsent(counted, unsent);
-        counted = unsent;
+        server.changeUnsent(counted, takenBytes);
+        counted = takenBytes;
     }
 
     private void drained() {
         drainIsWatched = false;
+        hasDrained = true;
         flushed();
         onDrained.run();
     }
@@ -545,13 +559,15 @@ final class ReplyMemory {
         long unread = buffer == null ? 0 : buffer.totalPendingWriteBytes() - buffer.currentProgress();
         long now = System.nanoTime();
         // Equal numbers prove nothing if the last check was long ago.
-        if (unread < MIN_PROGRESS_BYTES && !holdsItsShare()
+        if (hasDrained
+                || (unread < MIN_PROGRESS_BYTES && !holdsItsShare())
                 || Math.abs(unread + keptInputBytes - stalledBytes) >= MIN_PROGRESS_BYTES
                 || now - lookedNanos > MAX_LOOK_NANOS) {
             stalledBytes = unread + keptInputBytes;
             stalledSinceNanos = now;
         }
         lookedNanos = now;
+        hasDrained = false;
         return now - stalledSinceNanos > forNanos || holdsRequest() && !isInputPaused && now - inputNanos > forNanos;
     }
 
@@ -563,7 +579,7 @@ final class ReplyMemory {
         dropRequest();
         releaseInput(keptInputBytes);
         parked.clear();
-        count(0);
+        count(0, 0);
     }
 
     /** Returns whether further output needs no progress of the client. A closed socket discards it, see {@link PipelineRest}. */

@@ -57,7 +57,6 @@ final class ServerConnection implements RespConnection {
     private final Collection<RespConnection> peers;
     private final boolean isAtSecondPort;
     private final boolean isMember;
-    private final boolean isEncrypted;
     private final @Nullable String certificateUser;
     private final RespEncoder encoder;
     private final ReplyMemory memory;
@@ -109,7 +108,6 @@ final class ServerConnection implements RespConnection {
         this.peers = peers;
         this.isAtSecondPort = isAtSecondPort;
         this.isMember = ServerTls.isMember(channel);
-        this.isEncrypted = ServerTls.isEncrypted(channel);
         this.certificateUser = ServerTls.userOf(channel);
         this.rest = new PipelineRest(channel.eventLoop());
         this.pushLimit = new PushLimit(backPressure.maxPushBytes());
@@ -376,9 +374,7 @@ final class ServerConnection implements RespConnection {
             unflushed = false;
             channel.flush();
             memory.flushed();
-            if (memory.isDraining()) {
-                onProgress.run();
-            }
+            onProgress.run(); // The connection may have paused for output that is now sent, or that stays unread.
         } else if (outputWaits) {
             memory.countUnsent();
         }
@@ -495,14 +491,14 @@ final class ServerConnection implements RespConnection {
         }
         if (message.isLarge()) {
             int bytes = message.body().readableBytes();
-            int savedBytes = (isEncrypted ? 0 : bytes) - encoder.spareBytes(); // TLS makes a copy for each connection.
+            int spareBytes = encoder.spareBytes();
             encoder.drain();
             write(SharedMessage.firstByte(protocol));
             flushes.traffic().sent(bytes);
-            memory.deliveryBegins(savedBytes);
+            memory.deliveryBegins(bytes, spareBytes);
             ReferenceCounted body = message.retainBody();
             channel.write(message.body().retainedDuplicate()).addListener(sent -> {
-                memory.deliveryEnds(savedBytes);
+                memory.deliveryEnds(bytes, spareBytes);
                 body.release();
             });
         } else {

@@ -56,7 +56,7 @@ final class SharedMessage extends AbstractReferenceCounted {
         return new RespValue.Push(Arrays.stream(items).map(RespValue::bulk).toList());
     }
 
-    /** Returns the first byte of a large message. A buffer of its own would take a thousand. */
+    /** Returns the first byte of a large message. A buffer of its own would take 1 KiB. */
     static ByteBuf firstByte(int protocol) {
         return FIRST_BYTES.slice(protocol == 3 ? 1 : 0, 1);
     }

@@ -7,13 +7,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.handler.ssl.SslHandler;
 import io.raftkv.ledger.Account;
 import io.raftkv.ledger.Ledger;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,20 +40,27 @@ class StuckClientsTest {
 
     /** One connection, with its socket and its handler. */
     private final class Client extends ChannelOutboundHandlerAdapter implements RespHandler {
-        final EmbeddedChannel channel = new EmbeddedChannel();
-        final ServerConnection connection = new ServerConnection(
-                1, channel, BackPressure.DEFAULT, budget, new FlushList(channel.eventLoop()), List.of(), false);
+        final EmbeddedChannel channel;
+        final ServerConnection connection;
         /** The replies to the commands {@code later}, which the test sends itself. */
         final List<Reply> due = new ArrayList<>();
 
         boolean serverReads;
         boolean clientReads = true;
+        boolean wasClosed;
 
         Client(String input) {
+            this(new EmbeddedChannel());
+            send(input);
+        }
+
+        Client(EmbeddedChannel channel) {
+            this.channel = channel;
+            connection = new ServerConnection(
+                    1, channel, BackPressure.DEFAULT, budget, new FlushList(channel.eventLoop()), List.of(), false);
             clients.add(this);
             channel.pipeline()
                     .addLast(this, new RequestHandler(connection, this, RespLimits.DEFAULT, channel, () -> {}));
-            send(input);
         }
 
         void send(String input) {
@@ -67,6 +78,12 @@ class StuckClientsTest {
         }
 
         @Override
+        public void close(ChannelHandlerContext ctx, ChannelPromise promise) {
+            wasClosed = true;
+            ctx.close(promise);
+        }
+
+        @Override
         public void flush(ChannelHandlerContext ctx) {
             if (clientReads) {
                 ctx.flush();
@@ -80,6 +97,8 @@ class StuckClientsTest {
             if (name.equals("block")) {
                 sender.pauseInput();
                 sender.watchEnd();
+            } else if (name.equals("echo")) {
+                reply.bulk(args[1]);
             } else if (name.equals("later")) {
                 due.add(reply);
             } else {
@@ -195,6 +214,61 @@ class StuckClientsTest {
         assertThat(reader.channel.isOpen()).isTrue();
         assertThat(clients.get(1).channel.isOpen()).isFalse();
         assertThat(budget.held()).isLessThan(2 * budget.maxItemBytes() + (256 << 10));
+    }
+
+    @Test
+    void aPipelineOfSmallRepliesEndsAlthoughTheBudgetIsFull() {
+        budget.add(2 * budget.maxItemBytes());
+        Client client = new Client(("echo " + "x".repeat(500) + "\r\n").repeat(400));
+        for (int i = 0; i < 400; i++) {
+            client.channel.runPendingTasks();
+        }
+        budget.add(-2 * budget.maxItemBytes());
+
+        assertThat(executed).hasSize(400);
+    }
+
+    @Test
+    void aClientWithLittleUnreadOutputIsNotStalledWhileItReads() {
+        RespValue.Push message = RespValue.push("news", RespValue.bulk(new byte[40_000]));
+        while (!budget.isFull()) {
+            Client slow = new Client("ping\r\n");
+            slow.clientReads = false;
+            slow.connection.message(message);
+            slow.channel.runPendingTasks();
+        }
+        Client reader = clients.get(0);
+        reader.connection.closeIfStalled(0);
+
+        reader.clientReads = true;
+        reader.channel.flush();
+        settle();
+        reader.clientReads = false;
+        reader.connection.message(message);
+        reader.channel.runPendingTasks();
+
+        reader.connection.closeIfStalled(0);
+        assertThat(reader.channel.isOpen()).isTrue();
+        reader.connection.closeIfStalled(0);
+        assertThat(reader.channel.isOpen()).isFalse();
+    }
+
+    @Test
+    void theCopiesOfTlsCountLikeUnreadResults() throws Exception {
+        for (int i = 0; i < 3; i++) {
+            SSLEngine engine = SSLContext.getDefault().createSSLEngine();
+            engine.setUseClientMode(false); // Without a handshake, all output stays unsent.
+            new Client(new EmbeddedChannel(new SslHandler(engine)));
+        }
+        int bytes = (int) (ledger.heapBytes() / 8);
+        SharedMessage message = new SharedMessage(clients.get(0).connection, new byte[bytes]);
+
+        clients.forEach(client -> client.connection.deliver(message));
+        message.release();
+        settle();
+
+        assertThat(budget.held()).isLessThan(bytes + 10_000L);
+        assertThat(clients).map(client -> client.wasClosed).containsExactly(true, false, false);
     }
 
     @Test
