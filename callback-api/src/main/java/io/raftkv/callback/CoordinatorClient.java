@@ -146,7 +146,7 @@ public final class CoordinatorClient implements AutoCloseable {
      *
      * @param node the node's client address, or its id in hexadecimal
      * @return the version of the change
-     * @throws CoordinatorException with the code NOTREADY if the coordinator sees no new node there, or with REFUSED if another
+     * @throws CoordinatorException with the code NOTREADY if no node answers there, or with REFUSED if another
      *     change is in progress or too few members would be alive
      */
     public long addNode(String node) {

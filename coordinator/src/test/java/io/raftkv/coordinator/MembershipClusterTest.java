@@ -2,6 +2,7 @@ package io.raftkv.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorClient;
@@ -128,6 +129,15 @@ class MembershipClusterTest {
                 .until(() -> wish.call() > 0);
     }
 
+    /** Repeats the request only while the leader is not ready for it. Fails if it succeeds. */
+    private CoordinatorException refusalToAdd(String address) {
+        return Awaitility.await()
+                .atMost(LONG)
+                .until(
+                        () -> assertThrows(CoordinatorException.class, () -> client.addNode(address)),
+                        refusal -> !refusal.is(CoordinatorException.NOT_READY));
+    }
+
     private void remove(int node) {
         request(() -> client.removeNode(cluster.address(node)));
         awaitSettled();
@@ -232,19 +242,21 @@ class MembershipClusterTest {
     void aNodeWithAnEmptyFolderIsNotAMemberUntilItReplacesTheOldNode() {
         int node = cluster.follower();
         cluster.stop(node);
+        String address = cluster.address(node);
+        Awaitility.await().atMost(LONG).until(() -> client.nodes().nodes().stream()
+                .anyMatch(row ->
+                        row.state().equals("unreachable") && row.address().equals(address)));
+        assertThatThrownBy(() -> client.addNode(address)).hasMessageContaining("no coordinator node answers");
         cluster.emptyFolder(node);
         cluster.start(node);
-        String address = cluster.address(node);
         Awaitility.await().atMost(LONG).until(() -> client.nodes().nodes().stream()
                 .anyMatch(row -> row.state().equals("waiting") && row.address().equals(address)));
         try (CoordinatorClient strayed = CoordinatorClient.open(cluster.clientConfig(node))) {
             strayed.slots("load"); // The node redirects the client to the others.
         }
-        // While the leader does not see the new node, the address names the old member, and the request changes
-        // nothing.
-        Awaitility.await().atMost(LONG).untilAsserted(() -> assertThatThrownBy(() -> client.addNode(address))
+        assertThat(refusalToAdd(address))
                 .hasMessageContaining("is a member with the same address")
-                .hasMessageContaining("raftkv ctl coordinator replace " + address + " " + address));
+                .hasMessageContaining("raftkv ctl coordinator replace " + address + " " + address);
         assertThat(client.nodes().version()).isZero();
         request(() -> client.replaceNode(address, address));
         assertThat(awaitSettled().nodes())

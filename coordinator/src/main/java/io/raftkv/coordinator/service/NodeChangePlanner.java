@@ -64,12 +64,21 @@ final class NodeChangePlanner {
             return newNode(nodes, candidates.get(0));
         }
         Node known = nodes.named(name);
-        if (known != null && nodes.node(known.id()) != null && !known.equals(leaving)) {
-            return known; // Already a member, or a member whose removal is cancelled.
+        if (known == null || nodes.node(known.id()) == null || known.equals(leaving)) {
+            peers.searchFor(name);
+            throw new Refusal("NOTREADY no new coordinator node was found at " + name
+                    + "; start it there with an empty data folder and the cluster name of the other nodes");
+        } else if (known.address().equals(name) && !isAnnounced(known)) {
+            // A node with an empty folder may have the address now, although the leader has not heard of it.
+            peers.searchFor(name);
+            throw new Refusal("NOTREADY no coordinator node answers at " + name + ", which is the address of node "
+                    + Long.toHexString(known.id()) + "; start the node, or name it by that id");
         }
-        peers.searchFor(name);
-        throw new Refusal("NOTREADY no new coordinator node was found at " + name
-                + "; start it there with an empty data folder and the cluster name of the other nodes");
+        return known; // Already a member, or a member whose removal is cancelled.
+    }
+
+    private boolean isAnnounced(Node node) {
+        return peers.announcements().stream().anyMatch(announcement -> announcement.id() == node.id());
     }
 
     private static Node newNode(CoordinatorMembers nodes, NodeAnnouncement announcement) {

@@ -46,9 +46,6 @@ class NodeChangePlannerTest {
         peers.reachable.add(4L);
         assertThat(planner.plan(nodes, "127.0.0.1:4", "")).isEqualTo(new Command.ChangeNodes(D, 0));
         assertThat(planner.plan(nodes, "4", "3")).isEqualTo(new Command.ChangeNodes(D, 3));
-        assertThat(planner.plan(nodes, "127.0.0.1:2", ""))
-                .as("a member already")
-                .isEqualTo(new Command.ChangeNodes(B, 0));
         assertThat(planner.plan(nodes, "", "127.0.0.1:2")).isEqualTo(new Command.ChangeNodes(null, 2));
         assertThatThrownBy(() -> planner.plan(nodes, "", "127.0.0.1:9"))
                 .hasMessageStartingWith("REFUSED 127.0.0.1:9 is not a coordinator node");
@@ -65,6 +62,19 @@ class NodeChangePlannerTest {
         hear(new Node(6, "127.0.0.1:6", 0), NodeAnnouncement.Stage.PROMISED, other);
         assertThatThrownBy(() -> planner.plan(nodes, "127.0.0.1:6", ""))
                 .hasMessageContaining("belongs to another cluster");
+    }
+
+    @Test
+    void anAddressNamesAMemberOnlyWhileThatMemberAnswers() {
+        assertThatThrownBy(() -> planner.plan(nodes, B.address(), ""))
+                .hasMessageStartingWith("NOTREADY no coordinator node answers at 127.0.0.1:2")
+                .hasMessageContaining("node 2");
+        assertThat(peers.sought).containsExactly(B.address());
+        assertThat(planner.plan(nodes, "2", "")).isEqualTo(new Command.ChangeNodes(B, 0));
+
+        ClusterPlan plan = new ClusterPlan(4, 0, DatabaseLayout.TOGETHER);
+        hear(B, NodeAnnouncement.Stage.MEMBER, new Cluster(new UUID(7, 7), "c", plan, List.of(A, B, C)));
+        assertThat(planner.plan(nodes, B.address(), "")).isEqualTo(new Command.ChangeNodes(B, 0));
     }
 
     @Test
