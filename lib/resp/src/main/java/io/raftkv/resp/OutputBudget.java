@@ -181,7 +181,7 @@ final class OutputBudget {
         }
     }
 
-    /** Changes the memory of the output that one socket has not accepted yet. */
+    /** Updates the memory that the unsent output of one connection takes. */
     void changeUnsent(long before, long now) {
         withUnsent.addAndGet(Long.signum(now) - Long.signum(before));
         unsent.addAndGet(now - before);

@@ -1,19 +1,15 @@
 package io.raftkv.resp;
 
-import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelOutboundBuffer;
 import io.raftkv.ledger.Account;
 import io.raftkv.ledger.Claim;
 import io.raftkv.ledger.Tab;
-import io.raftkv.net.tls.ServerTls;
 import java.util.ArrayDeque;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the memory that one connection uses for large requests, large replies and unread output.
+ * Counts the memory that one connection uses for large requests and large replies, beside its {@link UnsentOutput}.
  *
  * <p>A large reply is created only after its size is reserved, both within the connection's limit and in the server's
  * {@link OutputBudget}. Until then its request is parked. The next reply of the connection may exceed the connection's
@@ -29,28 +25,16 @@ final class ReplyMemory {
      */
     private static final int SMALL_OUTPUT_BYTES = 16 * 1024;
 
-    /** While the server's budget is exhausted, a client may have this many unread bytes and still receive messages. */
-    private static final int RELIEVED_BYTES = 256 * 1024;
-
-    /**
-     * Several times the interval between calls of {@link #isStalled}, which is 1 s while connections wait for memory.
-     */
-    private static final long MAX_LOOK_NANOS = TimeUnit.SECONDS.toNanos(4);
-
-    /** Bytes that a client must read or send to count as active. With less, it could hold its memory for hours. */
-    private static final int MIN_PROGRESS_BYTES = 64 * 1024;
     /** A command that waits for its reply has its arguments, and their encoded form. */
     static final int COPIES_OF_DUE = 2;
     /** The objects that follow a command to its shard and back. */
     private static final int COMMAND_BYTES = 400;
-    /** The objects of a large {@link SharedMessage} in the output of one connection. The budget counts them twice, to spare the heap. */
-    private static final int DELIVERY_BYTES = 500;
 
     private final Channel channel;
-    private final RespEncoder encoder;
-    private final boolean isEncrypted;
+    private final UnsentOutput output;
     private final BackPressure limits;
     private final OutputBudget server;
+    private final Runnable onDrained;
     private final Account account;
     /** The commands without a written reply, and the replies that wait for earlier ones. */
     private final Tab due;
@@ -65,15 +49,6 @@ final class ReplyMemory {
     private final AtomicLong reserved = new AtomicLong();
 
     private final ArrayDeque<PendingReply> parked = new ArrayDeque<>();
-    private Runnable onDrained = () -> {};
-    /** The memory of unsent output that is counted in {@link #server}. */
-    private long counted;
-
-    /** The empty part of the last buffer of {@link #passBuffer}. */
-    private int spareBytes;
-
-    /** Unsent bytes of large {@link SharedMessage messages}, which count themselves, less what their deliveries take. */
-    private long sharedBytes;
 
     /** Bytes reserved for the request that is being received; 0 if the request is small. */
     private long requestBytes;
@@ -98,35 +73,19 @@ final class ReplyMemory {
     /** The last result of {@link #mayKeepInput} was false. */
     private boolean lacksInputMemory;
 
-    private boolean isSlowReader;
-    private boolean drainIsWatched;
-    /** Whether the socket has accepted all flushed output since the last call of {@link #isStalled}. */
-    private boolean hasDrained;
-
     private boolean isAwaitingServer;
-    private boolean ended;
-    /** The unread bytes and those of kept input, when they last changed by {@link #MIN_PROGRESS_BYTES}. */
-    private long stalledBytes;
-    /** The time of that change. */
-    private long stalledSinceNanos;
-    /** The time of the last call of {@link #isStalled}. */
-    private long lookedNanos;
 
-    ReplyMemory(Channel channel, RespEncoder encoder, BackPressure limits, OutputBudget server) {
+    /** @param onDrained called when other connections have released memory */
+    ReplyMemory(Channel channel, UnsentOutput output, BackPressure limits, OutputBudget server, Runnable onDrained) {
         this.channel = channel;
-        this.encoder = encoder;
-        this.isEncrypted = ServerTls.isEncrypted(channel);
+        this.output = output;
         this.limits = limits;
         this.server = server;
+        this.onDrained = onDrained;
         this.account = server.account();
         this.due = account.tab();
         this.forRequest = new HeapClaim(account);
         this.forReply = new HeapClaim(account);
-    }
-
-    /** Sets the listener that is called when the client has read output, or other connections have released memory. */
-    void onDrained(Runnable listener) {
-        onDrained = listener;
     }
 
     /** Returns whether a reply needs no reservation. The number of such replies is limited. */
@@ -144,7 +103,7 @@ final class ReplyMemory {
      */
     boolean isUsedUp() {
         return reserved.get() - requestBytes >= limits.maxBytes()
-                || server.isFull() && Math.max(unsent(), counted) > SMALL_OUTPUT_BYTES;
+                || server.isFull() && Math.max(output.bytes(), output.countedBytes()) > SMALL_OUTPUT_BYTES;
     }
 
     /**
@@ -166,7 +125,7 @@ final class ReplyMemory {
 
     private boolean tryBudget(long bytes, boolean isNext) {
         long all = reserved.addAndGet(bytes);
-        long unsent = unsent();
+        long unsent = output.bytes();
         boolean fits = isNext || all + unsent <= limits.maxBytes() || all == bytes && unsent == 0;
         if (fits && server.tryTake(bytes, isNext)) {
             return true;
@@ -203,7 +162,7 @@ final class ReplyMemory {
     /** Releases the memory of a reply that was written or dropped. */
     void release(long bytes) {
         // A written reply is flushed later. Meanwhile its memory must not be given to the replies of other connections.
-        countUnsent();
+        output.count();
         reserved.addAndGet(-bytes);
         server.add(-bytes);
     }
@@ -220,10 +179,10 @@ final class ReplyMemory {
      * @param next the connection's next reply, or null
      */
     void resume(@Nullable PendingReply next) {
-        if (!isWritable()) {
+        if (!output.isWritable()) {
             forReply.cancel(); // Other work must not give way to a client that does not read.
         }
-        if (parked.isEmpty() || next != null && next.isParked() && (!isWritable() || !resume(next, true))) {
+        if (parked.isEmpty() || next != null && next.isParked() && (!output.isWritable() || !resume(next, true))) {
             return;
         }
         for (PendingReply reply = parked.peek(); reply != null; reply = parked.peek()) {
@@ -393,7 +352,7 @@ final class ReplyMemory {
     void inputArrived(int bytes) {
         if (holdsRequest()) {
             inputBytes += bytes;
-            if (inputBytes >= MIN_PROGRESS_BYTES) {
+            if (inputBytes >= UnsentOutput.MIN_PROGRESS_BYTES) {
                 inputBegins();
             }
         }
@@ -411,7 +370,7 @@ final class ReplyMemory {
         return fits;
     }
 
-    /** Returns whether a paused connection may read more input. If not, the listener of {@link #onDrained} is called later. */
+    /** Returns whether a paused connection may read more input. If not, {@link #onDrained} is called later. */
     boolean mayKeepInput() {
         lacksInputMemory = !server.hasRoomForInput();
         if (lacksInputMemory) {
@@ -466,130 +425,22 @@ final class ReplyMemory {
         return server;
     }
 
-    /** Returns whether the socket has not accepted all flushed output. The listener of {@link #onDrained} is called when it has. */
-    boolean isDraining() {
-        return drainIsWatched;
-    }
-
-    /**
-     * Passes the buffer of the encoder to the channel, unless the client reads too slowly. Then only full buffers follow, because thousands of
-     * partly filled ones would take far more memory than their content.
-     */
-    boolean passBuffer() {
-        if (!drainIsWatched) {
-            spareBytes = encoder.spareBytes();
-            encoder.drain();
-        }
-        return !drainIsWatched;
-    }
-
-    /**
-     * Notes that a large message is written.
-     *
-     * @param spareBefore the empty part of the buffer before it
-     */
-    void deliveryBegins(int messageBytes, int spareBefore) {
-        sharedBytes += messageBytes - spareBefore - 2 * DELIVERY_BYTES;
-        account.add(DELIVERY_BYTES);
-    }
-
-    void deliveryEnds(int messageBytes, int spareBefore) {
-        sharedBytes -= messageBytes - spareBefore - 2 * DELIVERY_BYTES;
-        account.release(DELIVERY_BYTES);
-    }
-
-    /**
-     * Returns whether a client with this many unread bytes must be disconnected, because the memory of the server is used up and messages
-     * cannot wait.
-     */
-    boolean mustRelieve(long unreadBytes) {
-        return server.isFull() && (unreadBytes > RELIEVED_BYTES || holdsItsShare());
-    }
-
-    /** Thousands of clients can use up the budget, although each of them holds little. Half counts, because the share grows as they leave. */
-    private boolean holdsItsShare() {
-        return drainIsWatched && counted >= server.shareBytes() / 2;
-    }
-
-    /** Counts the output that the socket has not accepted yet, and again when it has. Called after each flush. */
-    void flushed() {
-        countUnsent();
-        if (counted > 0 && !drainIsWatched) {
-            drainIsWatched = true;
-            // Netty completes a write before it subtracts its size, so the count is correct only in the next task.
-            channel.writeAndFlush(Unpooled.EMPTY_BUFFER)
-                    .addListener(sent -> channel.eventLoop().execute(this::drained));
-        }
-    }
-
-    void countUnsent() {
-        long unsent = unsent();
-        long taken = unsent == 0
-                ? 0
-                : Math.max(0, unsent - sharedBytes) + spareBytes + encoder.bufferedBytes() + encoder.spareBytes();
-        if (!ended && taken != counted) {
-            count(taken, isEncrypted ? Math.max(taken, unsent) : taken);
-        }
-    }
-
-    /** @param ownBytes also has the copies of shared messages that TLS makes. In the budget, one message to all subscribers would use it up. */
-    private void count(long takenBytes, long ownBytes) {
-        if (isSlowReader || ownBytes >= SlowReaders.LEAST_BYTES) {
-            server.slowReaders.count(channel, ownBytes);
-            isSlowReader = ownBytes >= SlowReaders.LEAST_BYTES;
-        }
-        server.changeUnsent(counted, takenBytes);
-        counted = takenBytes;
-    }
-
-    private void drained() {
-        drainIsWatched = false;
-        hasDrained = true;
-        flushed();
-        onDrained.run();
-    }
-
     /**
      * Returns whether the client holds memory without progress: for {@code forNanos}, it has read less than
-     * {@link #MIN_PROGRESS_BYTES} of its replies and sent as little, or it has sent less than that of an incomplete request.
+     * {@link UnsentOutput#MIN_PROGRESS_BYTES} of its replies and sent as little, or it has sent less than that of an incomplete request.
      */
     boolean isStalled(long forNanos) {
-        ChannelOutboundBuffer buffer = channel.unsafe().outboundBuffer();
-        // totalPendingWriteBytes counts a large value until all of it was sent.
-        long unread = buffer == null ? 0 : buffer.totalPendingWriteBytes() - buffer.currentProgress();
-        long now = System.nanoTime();
-        // Equal numbers prove nothing if the last check was long ago.
-        if (hasDrained
-                || (unread < MIN_PROGRESS_BYTES && !holdsItsShare())
-                || Math.abs(unread + keptInputBytes - stalledBytes) >= MIN_PROGRESS_BYTES
-                || now - lookedNanos > MAX_LOOK_NANOS) {
-            stalledBytes = unread + keptInputBytes;
-            stalledSinceNanos = now;
-        }
-        lookedNanos = now;
-        hasDrained = false;
-        return now - stalledSinceNanos > forNanos || holdsRequest() && !isInputPaused && now - inputNanos > forNanos;
+        return output.isStalled(forNanos, keptInputBytes)
+                || holdsRequest() && !isInputPaused && System.nanoTime() - inputNanos > forNanos;
     }
 
     /** Releases the memory of a closed connection. Replies that are still to come release theirs later. */
     void end() {
-        ended = true;
+        output.end();
         forReply.cancel();
         due.set(0);
         dropRequest();
         releaseInput(keptInputBytes);
         parked.clear();
-        count(0, 0);
-    }
-
-    /** Returns whether further output needs no progress of the client. A closed socket discards it, see {@link PipelineRest}. */
-    boolean isWritable() {
-        return channel.isWritable() || !channel.isOpen() && !ended;
-    }
-
-    /** Returns the bytes of output that the socket has not accepted yet. */
-    long unsent() {
-        ChannelOutboundBuffer buffer = channel.unsafe().outboundBuffer();
-        return buffer == null ? 0 : buffer.totalPendingWriteBytes();
     }
 }

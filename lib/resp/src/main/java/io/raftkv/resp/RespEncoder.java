@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the connection's loop.
  */
 final class RespEncoder {
-    // Size at which a buffer is passed on. Buffers grow by doubling, and the OutputBudget counts only their content.
+    // Size at which a buffer is passed on. Buffers grow by doubling, and a full one should have no empty part.
     // So longer writes are divided here, and a short one still fits below the power of two.
     private static final int FULL_BUFFER_BYTES = 32 * 1024;
     private static final int FULL_BYTES = FULL_BUFFER_BYTES - 128;

@@ -59,6 +59,7 @@ final class ServerConnection implements RespConnection {
     private final boolean isMember;
     private final @Nullable String certificateUser;
     private final RespEncoder encoder;
+    private final UnsentOutput unsent;
     private final ReplyMemory memory;
     private final ReplyQueue replies;
     private final FlushList flushes;
@@ -112,9 +113,9 @@ final class ServerConnection implements RespConnection {
         this.rest = new PipelineRest(channel.eventLoop());
         this.pushLimit = new PushLimit(backPressure.maxPushBytes());
         this.encoder = new RespEncoder(channel.alloc(), this::write);
-        this.memory = new ReplyMemory(channel, encoder, backPressure, output);
+        this.unsent = new UnsentOutput(channel, encoder, output, this::drained);
+        this.memory = new ReplyMemory(channel, unsent, backPressure, output, this::drained);
         this.replies = new ReplyQueue(encoder, this::repliesWritten, memory::release);
-        memory.onDrained(this::drained);
         int high = backPressure.maxBytes();
         channel.config().setWriteBufferWaterMark(new WriteBufferWaterMark(high / 2, high));
         // A client can send its commands, close its output (as `printf ... | nc` does) and still wait for the
@@ -180,7 +181,7 @@ final class ServerConnection implements RespConnection {
 
     @Override
     public boolean hasRoomForReplies() {
-        return memory.isWritable() && !memory.budget().isFull();
+        return unsent.isWritable() && !memory.budget().isFull();
     }
 
     /** Returns whether too many commands are unfinished, or too much output is unread. */
@@ -200,12 +201,12 @@ final class ServerConnection implements RespConnection {
 
     /** Unread output may grow with the input that waits. The replies to large writes need far less memory than the commands. */
     private boolean isOutputFull() {
-        return !memory.isWritable() && memory.unsent() >= memory.keptInput() / INPUT_PER_OUTPUT;
+        return !unsent.isWritable() && unsent.bytes() >= memory.keptInput() / INPUT_PER_OUTPUT;
     }
 
     /** Returns whether the client must read before the socket accepts all output. */
     boolean hasUnreadOutput() {
-        return memory.isDraining() || !memory.isWritable();
+        return unsent.isDraining() || !unsent.isWritable();
     }
 
     /** Notes the time of input, and counts its bytes. */
@@ -297,7 +298,7 @@ final class ServerConnection implements RespConnection {
      * connections wait for memory. Clients who have not authenticated get no time.
      */
     void closeIfStalled(long forNanos) {
-        if (isStranger && memory.unsent() > 0) {
+        if (isStranger && unsent.bytes() > 0) {
             LOG.debug("{}: closed, because a client without a user does not read its replies", this);
             close();
         } else if (memory.isStalled(forNanos)) {
@@ -369,14 +370,14 @@ final class ServerConnection implements RespConnection {
     void flush() {
         flushComes = false;
         memory.countDue(replies, true);
-        outputWaits = !memory.passBuffer();
+        outputWaits = !unsent.passBuffer();
         if (unflushed) {
             unflushed = false;
             channel.flush();
-            memory.flushed();
+            unsent.flushed();
             onProgress.run(); // The connection may have paused for output that is now sent, or that stays unread.
         } else if (outputWaits) {
-            memory.countUnsent();
+            unsent.count();
         }
     }
 
@@ -495,10 +496,10 @@ final class ServerConnection implements RespConnection {
             encoder.drain();
             write(SharedMessage.firstByte(protocol));
             flushes.traffic().sent(bytes);
-            memory.deliveryBegins(bytes, spareBytes);
+            int counted = unsent.deliveryBegins(bytes, spareBytes);
             ReferenceCounted body = message.retainBody();
             channel.write(message.body().retainedDuplicate()).addListener(sent -> {
-                memory.deliveryEnds(bytes, spareBytes);
+                unsent.deliveryEnds(counted);
                 body.release();
             });
         } else {
@@ -513,8 +514,8 @@ final class ServerConnection implements RespConnection {
         if (isClosing() || pushesResults) {
             return !isClosing();
         }
-        long unread = memory.unsent() + encoder.bufferedBytes() + replies.messageBytes();
-        if (pushLimit.isExceeded(unread, System.nanoTime()) || memory.mustRelieve(unread)) {
+        long unread = unsent.bytes() + encoder.bufferedBytes() + replies.messageBytes();
+        if (pushLimit.isExceeded(unread, System.nanoTime()) || unsent.mustRelieve(unread)) {
             LOG.warn("{}: closing, because the client does not read its messages; {} bytes are unread", this, unread);
             close();
             return false;
@@ -523,15 +524,15 @@ final class ServerConnection implements RespConnection {
     }
 
     private void flushMessage() {
-        if (memory.isDraining()) {
+        if (unsent.isDraining()) {
             outputWaits = true;
-            memory.countUnsent(); // Full buffers reach the channel without a flush.
+            unsent.count(); // Full buffers reach the channel without a flush.
             return;
         }
         flushSoon();
-        if (memory.unsent() >= BURST_BYTES) {
+        if (unsent.bytes() >= BURST_BYTES) {
             channel.flush();
-            memory.flushed();
+            unsent.flushed();
         }
     }
 
@@ -556,7 +557,7 @@ final class ServerConnection implements RespConnection {
 
     @Override
     public void describe(ClientFields fields) {
-        long unread = memory.unsent();
+        long unread = unsent.bytes();
         SocketAddress socket = UnixSocket.addressOf(channel);
         if (socket != null) {
             fields.flag('U');

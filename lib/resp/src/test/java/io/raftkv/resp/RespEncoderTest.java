@@ -44,7 +44,7 @@ class RespEncoderTest {
         }
     }
 
-    /** The budget of a server counts the content of buffers, and the process pays for their capacity. */
+    /** The process pays for the capacity of a buffer, not for its content. */
     @ParameterizedTest
     @ValueSource(ints = {30, 1_000, 11_000, 16_383, 17_000, 99_000})
     void fillsTheBuffersOfALongReply(int valueBytes) {

@@ -115,6 +115,15 @@ class StuckClientsTest {
         }
     }
 
+    private void fillBudgetWithUnread(RespValue.Push message) {
+        while (!budget.isFull()) {
+            Client stuck = new Client("ping\r\n");
+            stuck.clientReads = false;
+            stuck.connection.message(message);
+            stuck.channel.runPendingTasks();
+        }
+    }
+
     @AfterEach
     void allMemoryReturns() {
         clients.forEach(client -> client.channel.finishAndReleaseAll());
@@ -138,7 +147,7 @@ class StuckClientsTest {
         assertThat(clients).map(client -> client.channel.isOpen()).containsExactly(false, true, true);
     }
 
-    /** The budget counts the content of buffers, and the process pays for their capacity. */
+    /** The process pays for the capacity of a buffer, not for its content. */
     @ParameterizedTest
     @ValueSource(ints = {9_000, 17_000, 33_000})
     void unreadRepliesFillTheirBuffersAndArriveWhole(int valueBytes) {
@@ -186,7 +195,8 @@ class StuckClientsTest {
         client.connection.holdFlush();
         for (int i = 0; i < 1_000; i++) {
             client.connection.message(RespValue.push("news", RespValue.bulk(new byte[1_000])));
-            assertThat(client.connection.memory().unsent()).isLessThan(64 << 10);
+            assertThat(client.channel.unsafe().outboundBuffer().totalPendingWriteBytes())
+                    .isLessThan(64 << 10);
         }
     }
 
@@ -195,12 +205,7 @@ class StuckClientsTest {
     void manyClientsWithLittleUnreadOutputDoNotKeepTheBudget(boolean isSubscriber) {
         RespValue.Push message = RespValue.push("news", RespValue.bulk(new byte[40_000]));
         Client reader = new Client("ping\r\n");
-        while (!budget.isFull()) {
-            Client stuck = new Client("ping\r\n");
-            stuck.clientReads = false;
-            stuck.connection.message(message);
-            stuck.channel.runPendingTasks();
-        }
+        fillBudgetWithUnread(message);
 
         for (Client client : clients) {
             if (isSubscriber) {
@@ -231,12 +236,7 @@ class StuckClientsTest {
     @Test
     void aClientWithLittleUnreadOutputIsNotStalledWhileItReads() {
         RespValue.Push message = RespValue.push("news", RespValue.bulk(new byte[40_000]));
-        while (!budget.isFull()) {
-            Client slow = new Client("ping\r\n");
-            slow.clientReads = false;
-            slow.connection.message(message);
-            slow.channel.runPendingTasks();
-        }
+        fillBudgetWithUnread(message);
         Client reader = clients.get(0);
         reader.connection.closeIfStalled(0);
 
