@@ -49,8 +49,8 @@ if [ "${2:-}" = check ]; then
     raftkv_node_flags="${raftkv_node_flags:-} -XX:-AlwaysPreTouch"
 fi
 
-# The first JVM takes time, so it runs only if the arguments can name maxmemory or daemonize.
+# The first JVM takes time, so it runs only if the arguments can name maxmemory, RocksDB or daemonize.
 case "$* " in
-    node\ [!-]* | *\ -\ * | *[Mm][Aa][Xx][Mm][Ee][Mm]* | *[Ii][Nn][Cc][Ll][Uu][Dd][Ee]* | *[Dd][Aa][Ee][Mm][Oo][Nn]*) read_settings "$@" ;;
+    node\ [!-]* | *\ -\ * | *[Mm][Aa][Xx][Mm][Ee][Mm]* | *[Ii][Nn][Cc][Ll][Uu][Dd][Ee]* | *[Rr][Oo][Cc][Kk][Ss]* | *[Dd][Aa][Ee][Mm][Oo][Nn]*) read_settings "$@" ;;
 esac
 [ -z "${raftkv_daemon_output:-}" ] || raftkv_start=start_daemon

@@ -68,10 +68,12 @@ class LauncherHeapIT {
 
     @ParameterizedTest
     @CsvSource(textBlock = """
-            -XX:MaxRAM=1g,                       node,                 2
-            -XX:MaxRAM=4g,                       node,                 12
-            -XX:MaxRAM=4g,                       node --maxmemory 2gb, 2
-            -XX:MaxRAM=1g -XX:CICompilerCount=4, node,                 4
+            -XX:MaxRAM=1g,                       node,                  2
+            -XX:MaxRAM=1800m,                    node,                  12
+            -XX:MaxRAM=1800m,                    node --engine rocksdb, 2
+            -XX:MaxRAM=4g,                       node,                  12
+            -XX:MaxRAM=4g,                       node --maxmemory 2gb,  2
+            -XX:MaxRAM=1g -XX:CICompilerCount=4, node,                  4
             """)
     void theCompilersFitBesideTheHeap(String options, String line, int threads) throws Exception {
         String printed = " -XX:ActiveProcessorCount=16 -XX:+PrintFlagsFinal";
