@@ -153,13 +153,13 @@ class RoundTripIT {
     @Tag("soak")
     void aLongStringStaysSparse(@TempDir Path files) throws Exception {
         memory.keys.call("SETBIT", "bits", BITS - 1, 1);
-        memory.keys.call("SETBIT", "bits", 100_000_000, 1);
+        memory.keys.call("SETBIT", "bits", BITS / 3, 1);
         memory.cluster.raftkv("backup", "--keys-only", files).succeeded();
         disk.cluster.raftkv("restore", files).succeeded();
 
         assertThat(disk.keys.call("STRLEN", "bits")).isEqualTo(BITS / 8);
         assertThat(disk.keys.call("BITCOUNT", "bits")).isEqualTo(2L);
-        assertThat(disk.keys.call("BITPOS", "bits", 1)).isEqualTo(100_000_000L);
+        assertThat(disk.keys.call("BITPOS", "bits", 1)).isEqualTo(BITS / 3);
 
         try (Stream<Path> all = Files.list(files)) {
             assertThat(all.mapToLong(file -> file.toFile().length()).sum()).isLessThan(BITS / 8 / 50);
