@@ -8,7 +8,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connections of one port that have much unread output. The results of writes and the copies of messages for TLS reserve nothing in the
+ * The connections of one port that have much unread output. The results of writes reserve nothing in the
  * {@link OutputBudget}, and could fill the direct memory. So above a limit, the clients that have not read for the longest time are disconnected.
  *
  * <p>Threads: any.

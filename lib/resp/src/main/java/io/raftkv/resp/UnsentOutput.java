@@ -28,7 +28,6 @@ final class UnsentOutput {
 
     private final Channel channel;
     private final RespEncoder encoder;
-    private final boolean isEncrypted;
     private final OutputBudget server;
     private final Runnable onDrained;
     /** The memory of unsent output that is counted in {@link #server}. */
@@ -57,7 +56,6 @@ final class UnsentOutput {
     UnsentOutput(Channel channel, RespEncoder encoder, OutputBudget server, Runnable onDrained) {
         this.channel = channel;
         this.encoder = encoder;
-        this.isEncrypted = ServerTls.isEncrypted(channel);
         this.server = server;
         this.onDrained = onDrained;
     }
@@ -128,17 +126,19 @@ final class UnsentOutput {
         long unsent = bytes();
         long taken = unsent == 0
                 ? 0
-                : Math.max(0, unsent - sharedBytes) + spareBytes + encoder.bufferedBytes() + encoder.spareBytes();
+                : Math.max(0, unsent + ServerTls.encryptedOfUnfinished(channel) - sharedBytes)
+                        + spareBytes
+                        + encoder.bufferedBytes()
+                        + encoder.spareBytes();
         if (!ended && taken != counted) {
-            setCounted(taken, isEncrypted ? Math.max(taken, unsent) : taken);
+            setCounted(taken);
         }
     }
 
-    /** @param ownBytes also has the copies of shared messages that TLS makes. In the budget, one message to all subscribers would use it up. */
-    private void setCounted(long takenBytes, long ownBytes) {
-        if (isSlowReader || ownBytes >= SlowReaders.LEAST_BYTES) {
-            server.slowReaders.count(channel, ownBytes);
-            isSlowReader = ownBytes >= SlowReaders.LEAST_BYTES;
+    private void setCounted(long takenBytes) {
+        if (isSlowReader || takenBytes >= SlowReaders.LEAST_BYTES) {
+            server.slowReaders.count(channel, takenBytes);
+            isSlowReader = takenBytes >= SlowReaders.LEAST_BYTES;
         }
         server.changeUnsent(counted, takenBytes);
         counted = takenBytes;
@@ -173,7 +173,7 @@ final class UnsentOutput {
     /** Releases the memory of a closed connection. */
     void end() {
         ended = true;
-        setCounted(0, 0);
+        setCounted(0);
     }
 
     /** Returns whether further output needs no progress of the client. A closed socket discards it, see {@link PipelineRest}. */

@@ -10,14 +10,11 @@ import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
-import io.netty.handler.ssl.SslHandler;
 import io.raftkv.ledger.Account;
 import io.raftkv.ledger.Ledger;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLEngine;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -50,17 +47,13 @@ class StuckClientsTest {
         boolean wasClosed;
 
         Client(String input) {
-            this(new EmbeddedChannel());
-            send(input);
-        }
-
-        Client(EmbeddedChannel channel) {
-            this.channel = channel;
+            channel = new EmbeddedChannel();
             connection = new ServerConnection(
                     1, channel, BackPressure.DEFAULT, budget, new FlushList(channel.eventLoop()), List.of(), false);
             clients.add(this);
             channel.pipeline()
                     .addLast(this, new RequestHandler(connection, this, RespLimits.DEFAULT, channel, () -> {}));
+            send(input);
         }
 
         void send(String input) {
@@ -251,24 +244,6 @@ class StuckClientsTest {
         assertThat(reader.channel.isOpen()).isTrue();
         reader.connection.closeIfStalled(0);
         assertThat(reader.channel.isOpen()).isFalse();
-    }
-
-    @Test
-    void theCopiesOfTlsCountLikeUnreadResults() throws Exception {
-        for (int i = 0; i < 3; i++) {
-            SSLEngine engine = SSLContext.getDefault().createSSLEngine();
-            engine.setUseClientMode(false); // Without a handshake, all output stays unsent.
-            new Client(new EmbeddedChannel(new SslHandler(engine)));
-        }
-        int bytes = (int) (ledger.heapBytes() / 8);
-        SharedMessage message = new SharedMessage(clients.get(0).connection, new byte[bytes]);
-
-        clients.forEach(client -> client.connection.deliver(message));
-        message.release();
-        settle();
-
-        assertThat(budget.held()).isLessThan(bytes + 10_000L);
-        assertThat(clients).map(client -> client.wasClosed).containsExactly(true, false, false);
     }
 
     @Test

@@ -4,7 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.channel.EventLoopGroup;
+import io.netty.handler.ssl.JdkSslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.raftkv.ledger.Ledger;
 import io.raftkv.net.SocketIo;
 import io.raftkv.net.tls.CertificateBuilder;
 import io.raftkv.net.tls.CertificateStatus;
@@ -24,7 +28,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
@@ -259,6 +266,46 @@ class TlsTest {
         Awaitility.await().until(() -> server.connectionCount() == 2);
         assertThat(ask(server, null)).isEqualTo("ERR max number of clients reached");
         assertThat(ask(server, peerKey.client())).isEqualTo("OK");
+    }
+
+    /** A copy of the message for each of them would exceed the memory for unread output. */
+    @Test
+    @Tag("full")
+    void slowSubscribersShareALargeMessage() throws Exception {
+        List<Broadcaster.Receiver> receivers = new CopyOnWriteArrayList<>();
+        Path file = write("server.pem", local());
+        RespServer server = RespServer.builder()
+                .ledger(new Ledger(Ledger.LEAST_HEAP_BYTES))
+                .handler((from, args, reply) -> {
+                    receivers.add(() -> from);
+                    reply.ok();
+                })
+                .tls(ServerTls.open(null, new ClientCertificates(file, file, null, false, false)), false)
+                .start();
+        open.add(server);
+        JdkSslContext client = (JdkSslContext) SslContextBuilder.forClient()
+                .sslProvider(SslProvider.JDK)
+                .trustManager(authority.certificate())
+                .build();
+        List<InputStream> subscribers = new ArrayList<>();
+        for (int i = 0; i < 20; i++) {
+            Socket socket = client.context().getSocketFactory().createSocket("127.0.0.1", server.port());
+            open.add(socket);
+            socket.getOutputStream().write("subscribe\r\n".getBytes(StandardCharsets.US_ASCII));
+            assertThat(socket.getInputStream().readNBytes(5)).asString().isEqualTo("+OK\r\n");
+            subscribers.add(socket.getInputStream());
+        }
+        byte[] message = new byte[7_000_000];
+        new Random(1).nextBytes(message);
+
+        assertThat(new Broadcaster().send(receivers.toArray(Broadcaster.Receiver[]::new), null, message))
+                .isTrue();
+
+        for (InputStream subscriber : subscribers) {
+            assertThat(subscriber.readNBytes(14)).asString().isEqualTo("*1\r\n$7000000\r\n");
+            assertThat(Arrays.mismatch(subscriber.readNBytes(message.length), message))
+                    .isEqualTo(-1);
+        }
     }
 
     @Test

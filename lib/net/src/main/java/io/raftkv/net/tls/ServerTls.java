@@ -122,7 +122,7 @@ public final class ServerTls {
      * channel then exchange plain text. The channel is closed if the handshake fails or takes more than 10 s.
      */
     public void accept(Channel channel) {
-        channel.pipeline().addFirst(new ServerName(), new HandshakeWatch());
+        channel.pipeline().addFirst(new ServerName(), new PacedEncryption(channel), new HandshakeWatch());
     }
 
     /** Closes a connection at once if its handshake has not ended. Returns whether it did. Threads: any. */
@@ -140,9 +140,13 @@ public final class ServerTls {
         return Boolean.TRUE.equals(channel.attr(IS_MEMBER).get());
     }
 
-    /** Returns whether a connection uses TLS. Valid after its first byte. */
-    public static boolean isEncrypted(Channel channel) {
-        return channel.pipeline().get(SslHandler.class) != null;
+    /**
+     * Returns how many bytes of the unfinished writes with a promise have been encrypted. Their buffers are still kept, but the channel counts
+     * only what is left of them. Returns 0 without TLS. Threads: the channel's loop.
+     */
+    public static long encryptedOfUnfinished(Channel channel) {
+        PacedEncryption encryption = channel.pipeline().get(PacedEncryption.class);
+        return encryption == null ? 0 : encryption.encryptedOfUnfinished();
     }
 
     /** Returns the user whom the client's certificate names; null for none. */

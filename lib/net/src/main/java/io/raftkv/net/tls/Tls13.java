@@ -1,9 +1,7 @@
 package io.raftkv.net.tls;
 
-import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelPromise;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
@@ -84,28 +82,8 @@ final class Tls13 {
      * gone, so Netty would log it with all details, and strangers could fill the disk.
      */
     private static final class ServerSide extends SslHandler {
-        private static final int PIECE_BYTES = 32 * 1024;
-
         ServerSide(SSLEngine engine) {
             super(engine, false, HANDSHAKES);
-        }
-
-        /** Copies output out of the heap at once, as a socket does. Netty would keep it there until the client reads, and encrypt it in one step. */
-        @Override
-        public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) throws Exception {
-            if (!(message instanceof ByteBuf bytes) || bytes.isDirect() || !bytes.isReadable()) {
-                super.write(context, message, promise);
-                return;
-            }
-            try {
-                while (bytes.isReadable()) {
-                    int length = Math.min(bytes.readableBytes(), PIECE_BYTES);
-                    ByteBuf piece = context.alloc().directBuffer(length).writeBytes(bytes, length);
-                    super.write(context, piece, bytes.isReadable() ? context.voidPromise() : promise);
-                }
-            } finally {
-                bytes.release();
-            }
         }
 
         @Override
