@@ -246,7 +246,7 @@ class MembershipClusterTest {
         Awaitility.await().atMost(LONG).until(() -> client.nodes().nodes().stream()
                 .anyMatch(row ->
                         row.state().equals("unreachable") && row.address().equals(address)));
-        assertThatThrownBy(() -> client.addNode(address)).hasMessageContaining("no coordinator node answers");
+        assertThatThrownBy(() -> client.addNode(address)).hasMessageContaining("does not answer");
         cluster.emptyFolder(node);
         cluster.start(node);
         Awaitility.await().atMost(LONG).until(() -> client.nodes().nodes().stream()
@@ -344,6 +344,7 @@ class MembershipClusterTest {
             int leader = cluster.leader();
             cluster.stop(leader);
             writer.awaitProgress();
+            request(() -> client.addNode("127.0.0.1:9")); // Repeated, although the node is silent.
             request(() -> client.removeNode("127.0.0.1:9"));
             assertThat(awaitSettled().version()).isEqualTo(1);
             assertThat(members()).isEqualTo(addresses(0, 1, 2));

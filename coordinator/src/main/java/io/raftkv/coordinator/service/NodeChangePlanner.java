@@ -64,21 +64,34 @@ final class NodeChangePlanner {
             return newNode(nodes, candidates.get(0));
         }
         Node known = nodes.named(name);
-        if (known == null || nodes.node(known.id()) == null || known.equals(leaving)) {
-            peers.searchFor(name);
-            throw new Refusal("NOTREADY no new coordinator node was found at " + name
-                    + "; start it there with an empty data folder and the cluster name of the other nodes");
-        } else if (known.address().equals(name) && !isAnnounced(known)) {
-            // A node with an empty folder may have the address now, although the leader has not heard of it.
-            peers.searchFor(name);
-            throw new Refusal("NOTREADY no coordinator node answers at " + name + ", which is the address of node "
-                    + Long.toHexString(known.id()) + "; start the node, or name it by that id");
+        if (known != null && nodes.node(known.id()) != null && !known.equals(leaving)) {
+            return knownNode(nodes, name, known, leaving);
         }
-        return known; // Already a member, or a member whose removal is cancelled.
+        peers.searchFor(name);
+        throw new Refusal("NOTREADY no new coordinator node was found at " + name
+                + (known != null && answers(known)
+                        ? ", where node " + Long.toHexString(known.id()) + " still runs"
+                        : "; start it there with an empty data folder and the cluster name of the other nodes"));
     }
 
-    private boolean isAnnounced(Node node) {
-        return peers.announcements().stream().anyMatch(announcement -> announcement.id() == node.id());
+    /** Checks a request that has been made before, that adds a member, or that cancels the removal of one. */
+    private Node knownNode(CoordinatorMembers nodes, String name, Node known, @Nullable Node leaving) {
+        boolean isMember = nodes.members().contains(known);
+        if (isMember && known.address().equals(name) && !answers(known)) {
+            // A node with an empty folder may have the address now, although the leader has not heard of it.
+            peers.searchFor(name);
+            throw new Refusal("NOTREADY the member " + known + " does not answer; start it, or name it by its id;"
+                    + " if it lost its data folder: raftkv ctl coordinator replace " + name + " " + name);
+        } else if (isMember && nodes.change() == null && leaving != null && !nodes.hasLeft(leaving.id())) {
+            throw new Refusal("REFUSED " + known + " is a member already, and cannot replace " + leaving);
+        }
+        return known;
+    }
+
+    private boolean answers(Node node) {
+        return peers.announcements().stream()
+                .map(NodeAnnouncement::node)
+                .anyMatch(heard -> heard.id() == node.id() && heard.address().equals(node.address()));
     }
 
     private static Node newNode(CoordinatorMembers nodes, NodeAnnouncement announcement) {

@@ -67,14 +67,21 @@ class NodeChangePlannerTest {
     @Test
     void anAddressNamesAMemberOnlyWhileThatMemberAnswers() {
         assertThatThrownBy(() -> planner.plan(nodes, B.address(), ""))
-                .hasMessageStartingWith("NOTREADY no coordinator node answers at 127.0.0.1:2")
-                .hasMessageContaining("node 2");
+                .hasMessageStartingWith("NOTREADY the member 127.0.0.1:2 (node 2) does not answer");
         assertThat(peers.sought).containsExactly(B.address());
         assertThat(planner.plan(nodes, "2", "")).isEqualTo(new Command.ChangeNodes(B, 0));
 
         ClusterPlan plan = new ClusterPlan(4, 0, DatabaseLayout.TOGETHER);
-        hear(B, NodeAnnouncement.Stage.MEMBER, new Cluster(new UUID(7, 7), "c", plan, List.of(A, B, C)));
+        Cluster cluster = new Cluster(new UUID(7, 7), "c", plan, List.of(A, B, C));
+        hear(new Node(B.id(), C.address(), 0), NodeAnnouncement.Stage.MEMBER, cluster);
+        assertThatThrownBy(() -> planner.plan(nodes, B.address(), "")).hasMessageContaining("does not answer");
+
+        hear(B, NodeAnnouncement.Stage.MEMBER, cluster);
         assertThat(planner.plan(nodes, B.address(), "")).isEqualTo(new Command.ChangeNodes(B, 0));
+        assertThatThrownBy(() -> planner.plan(nodes, B.address(), B.address()))
+                .hasMessageEndingWith("where node 2 still runs");
+        assertThatThrownBy(() -> planner.plan(nodes, B.address(), C.address()))
+                .hasMessageContaining("is a member already, and cannot replace");
     }
 
     @Test
