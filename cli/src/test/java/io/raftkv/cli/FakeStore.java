@@ -48,6 +48,8 @@ public final class FakeStore implements AutoCloseable {
 
     /** Whether the coordinator has a leader. */
     public volatile boolean hasLeader = true;
+    /** A second node has the address of a member of the coordinator, until the next request cancels its addition. */
+    public volatile boolean hasJoiningNode;
 
     /** The requested changes, in order. */
     public final List<String> changes = new CopyOnWriteArrayList<>();
@@ -99,6 +101,7 @@ public final class FakeStore implements AutoCloseable {
             case "COORD.NODES" -> coordinatorNodes();
             case "COORD.ADD", "COORD.REMOVE", "COORD.REPLACE" -> {
                 changes.add(command);
+                hasJoiningNode = false;
                 yield command.contains(":9")
                         ? RespValue.error("NOTREADY no new coordinator node was found at 127.0.0.1:9")
                         : RespValue.integer(command.contains(":8") ? 4 : 3);
@@ -168,7 +171,9 @@ public final class FakeStore implements AutoCloseable {
                                 coordinatorNode("2a", "127.0.0.1:2", "follower", 8),
                                 coordinatorNode("3", "127.0.0.1:3", "unreachable", 1),
                                 coordinatorNode("4", "127.0.0.1:4", "follower", 10),
-                                coordinatorNode("5", "127.0.0.1:5", "waiting", -1)));
+                                hasJoiningNode
+                                        ? coordinatorNode("5", "127.0.0.1:3", "unreachable", -1)
+                                        : coordinatorNode("5", "127.0.0.1:5", "waiting", -1)));
     }
 
     private static RespValue coordinatorNode(String id, String address, String state, int match) {

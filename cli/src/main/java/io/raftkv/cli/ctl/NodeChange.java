@@ -31,6 +31,8 @@ final class NodeChange {
     private final Duration longest;
     private final Poll poll;
     private String printed = "";
+    /** The members that had the name {@link #leaves} before the request: two while one replaces the other at its address. */
+    private @Nullable Set<Long> leaving;
 
     NodeChange(CtlSession session, @Nullable String joins, @Nullable String leaves, Duration longest) {
         this.session = session;
@@ -70,6 +72,10 @@ final class NodeChange {
     }
 
     private long request() {
+        if (leaving == null) {
+            leaving =
+                    leaves == null ? Set.of() : idsToLeave(session.coordinator().nodes());
+        }
         if (joins == null) {
             return session.coordinator().removeNode(String.valueOf(leaves));
         }
@@ -78,12 +84,33 @@ final class NodeChange {
                 : session.coordinator().replaceNode(leaves, joins);
     }
 
-    private String result(CoordinatorNodes nodes) {
-        List<CoordinatorNodes.Row> members = nodes.nodes().stream()
+    private static List<CoordinatorNodes.Row> members(CoordinatorNodes nodes) {
+        return nodes.nodes().stream()
                 .filter(row -> !row.state().equals("waiting") && !row.state().equals("removed"))
                 .toList();
+    }
+
+    private Set<Long> idsToLeave(CoordinatorNodes nodes) {
+        return members(nodes).stream()
+                .filter(row -> row.isNamed(String.valueOf(leaves)))
+                .map(CoordinatorNodes.Row::id)
+                .collect(Collectors.toSet());
+    }
+
+    /** A new member has just caught up. So of two nodes with one address, one that is unreachable is the old one. */
+    private boolean hasStayed(CoordinatorNodes nodes, Set<Long> before) {
+        return !before.isEmpty() && idsToLeave(nodes).containsAll(before)
+                || joins != null
+                        && before.size() > 1
+                        && members(nodes).stream().anyMatch(row -> before.contains(row.id()) && !row.isVoter());
+    }
+
+    private String result(CoordinatorNodes nodes) {
+        List<CoordinatorNodes.Row> members = members(nodes);
         if (joins != null && members.stream().noneMatch(row -> row.isNamed(joins))) {
             throw new IllegalStateException(joins + " is not a member: the request was cancelled");
+        } else if (leaving != null && hasStayed(nodes, leaving)) {
+            throw new IllegalStateException(leaves + " has not left: the request was cancelled");
         }
         String names = members.stream().map(CoordinatorNodes.Row::address).collect(Collectors.joining(", "));
         return "ok, " + members.size() + (members.size() == 1 ? " node: " : " nodes: ") + names + advice(members);

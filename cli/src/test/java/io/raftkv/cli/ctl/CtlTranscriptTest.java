@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftkv.cli.FakeStore;
 import io.raftkv.cli.Run;
 import io.raftkv.protocol.FeatureLevels;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
@@ -278,6 +279,24 @@ class CtlTranscriptTest {
                                 + " or coordinator remove one");
         assertThat(store.changes)
                 .containsExactly("COORD.ADD 127.0.0.1:4", "COORD.REMOVE 6", "COORD.REPLACE 127.0.0.1:1 127.0.0.1:4");
+    }
+
+    /** The fake coordinator accepts each request, and keeps its members. */
+    @Test
+    void aChangeThatWasCancelledIsNoSuccess() {
+        Run removal = one("coordinator", "remove", ":3");
+        Run replacement = one("coordinator", "replace", ":3", ":3");
+        store.hasJoiningNode = true;
+        Run repeated = one("coordinator", "replace", ":3", ":3");
+
+        assertThat(List.of(removal, replacement, repeated)).allSatisfy(run -> {
+            assertThat(run.code()).isEqualTo(1);
+            assertThat(run.err()).contains("127.0.0.1:3 has not left: the request was cancelled");
+        });
+        store.hasJoiningNode = true;
+        assertThat(one("coordinator", "remove", ":3").out())
+                .as("the cancellation itself")
+                .startsWith("ok");
     }
 
     @Test
