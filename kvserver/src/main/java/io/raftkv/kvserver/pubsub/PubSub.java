@@ -195,14 +195,15 @@ public final class PubSub {
                 break;
             }
         }
-        for (Bytes pattern : matching) {
-            count += send(
-                    filtered(patterns.of(pattern), skipsPlain),
-                    publisher,
-                    PATTERN_MESSAGE,
-                    pattern.toArray(),
-                    channel,
-                    message);
+        try (Broadcaster.Series series = broadcaster.series(publisher)) {
+            for (Bytes pattern : matching) {
+                Subscriptions[] receivers = filtered(patterns.of(pattern), skipsPlain);
+                if (receivers.length > 0
+                        && !series.send(receivers, PATTERN_MESSAGE, pattern.toArray(), channel, message)) {
+                    behind.count();
+                }
+                count += receivers.length;
+            }
         }
         return count;
     }

@@ -48,17 +48,50 @@ public final class Broadcaster {
      * @return false if the message was dropped for some receivers, because their loop is too far behind
      */
     public boolean send(Receiver[] receivers, @Nullable RespConnection publisher, byte[]... items) {
-        ServerConnection first = (ServerConnection) receivers[0].connection();
-        SharedMessage message = new SharedMessage(first, items);
-        boolean isComplete = true;
-        for (EventLoop loop : loopsOf(receivers)) {
-            isComplete &= lanes.computeIfAbsent(
-                            loop,
-                            added -> new Lane(added, first.memory().budget().account()))
-                    .add(new Delivery(message, receivers), publisher);
+        try (Series series = new Series(publisher)) {
+            return series.send(receivers, items);
         }
-        message.release();
-        return isComplete;
+    }
+
+    /** Begins messages that end with the same array, such as those for all patterns that match a channel. They share its bytes. */
+    public Series series(@Nullable RespConnection publisher) {
+        return new Series(publisher);
+    }
+
+    /** See {@link #series}. Threads: one. */
+    public final class Series implements AutoCloseable {
+        private final @Nullable RespConnection publisher;
+        private @Nullable SharedMessage last;
+
+        private Series(@Nullable RespConnection publisher) {
+            this.publisher = publisher;
+        }
+
+        /** See {@link Broadcaster#send}. */
+        public boolean send(Receiver[] receivers, byte[]... items) {
+            ServerConnection first = (ServerConnection) receivers[0].connection();
+            SharedMessage message = last != null && last.sharesEndWith(items)
+                    ? new SharedMessage(last, items)
+                    : new SharedMessage(first, items);
+            close();
+            last = message;
+            boolean isComplete = true;
+            for (EventLoop loop : loopsOf(receivers)) {
+                isComplete &= lanes.computeIfAbsent(
+                                loop,
+                                added -> new Lane(added, first.memory().budget().account()))
+                        .add(new Delivery(message, receivers), publisher);
+            }
+            return isComplete;
+        }
+
+        @Override
+        public void close() {
+            if (last != null) {
+                last.release();
+                last = null;
+            }
+        }
     }
 
     private static List<EventLoop> loopsOf(Receiver[] receivers) {
@@ -89,7 +122,7 @@ public final class Broadcaster {
         Delivery(SharedMessage message, Receiver[] receivers) {
             this.receivers = receivers;
             messages.add(message);
-            cost = MESSAGE_COST + message.body().readableBytes() + (long) CONNECTION_COST * receivers.length;
+            cost = MESSAGE_COST + message.ownBytes() + (long) CONNECTION_COST * receivers.length;
         }
 
         /** Takes over the messages of a later delivery if it has the same receivers, and none of them has got a message yet. */

@@ -43,6 +43,9 @@ final class OutputBudget {
     private static final int GUARANTEED_BYTES = 512 << 10;
 
     private final long maxBytes;
+    /** For output that cannot wait. */
+    private final long hardMaxBytes;
+
     private final Account account;
     final SlowReaders slowReaders;
     private final AtomicBoolean isPollPlanned = new AtomicBoolean();
@@ -51,6 +54,8 @@ final class OutputBudget {
     private final AtomicLong unsent = new AtomicLong();
     /** The connections that have such output. */
     private final AtomicInteger withUnsent = new AtomicInteger();
+    /** The part of {@link #held} for large {@link SharedMessage messages}. */
+    private final AtomicLong messages = new AtomicLong();
     /** Not part of {@link #held}, because the commands in this input may have to wait for memory. */
     private final AtomicLong keptInput = new AtomicLong();
 
@@ -69,7 +74,8 @@ final class OutputBudget {
     OutputBudget(long maxBytes, Ledger ledger, String name) {
         this.maxBytes = maxBytes;
         this.account = ledger.open(name, Account.Kind.RESERVED, GUARANTEED_BYTES);
-        this.slowReaders = new SlowReaders(Math.max(maxBytes, ledger.heapBytes() / PART_FOR_SLOW_READERS));
+        this.hardMaxBytes = Math.max(maxBytes, ledger.heapBytes() / PART_FOR_SLOW_READERS);
+        this.slowReaders = new SlowReaders(hardMaxBytes);
     }
 
     /** Creates a budget of one eighth of the heap, and at least twice the size of the largest request. */
@@ -179,6 +185,21 @@ final class OutputBudget {
         if (bytes < 0) {
             wakeSome();
         }
+    }
+
+    /**
+     * Returns whether a further large message may be encoded. One command can send thousands, before any client could read them. Each may take
+     * half of the room that is left, so smaller ones still fit after such a burst.
+     */
+    boolean hasRoomForMessage(long bytes) {
+        long kept = messages.get();
+        return kept < maxItemBytes() || kept + 2 * bytes <= hardMaxBytes;
+    }
+
+    /** Like {@link #add}, for a large message. */
+    void addMessage(long bytes) {
+        messages.addAndGet(bytes);
+        add(bytes);
     }
 
     /** Updates the memory that the unsent output of one connection takes. */

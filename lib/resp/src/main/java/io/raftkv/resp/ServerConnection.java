@@ -490,23 +490,38 @@ final class ServerConnection implements RespConnection {
             memory.countDue(replies, false);
             return;
         }
-        if (message.isLarge()) {
-            int bytes = message.body().readableBytes();
-            int spareBytes = encoder.spareBytes();
-            encoder.drain();
-            write(SharedMessage.firstByte(protocol));
-            flushes.traffic().sent(bytes);
-            int counted = unsent.deliveryBegins(bytes, spareBytes);
-            ReferenceCounted body = message.retainBody();
-            channel.write(message.body().retainedDuplicate()).addListener(sent -> {
-                unsent.deliveryEnds(counted);
-                body.release();
-            });
+        if (message.lacksMemory()) {
+            LOG.warn("{}: closing, because unread messages leave no memory for its next one", this);
+            close();
+            return;
+        } else if (message.isLarge()) {
+            writeShared(message);
         } else {
             encoder.messageBegins();
             encoder.copy(message.body());
         }
         flushMessage();
+    }
+
+    private void writeShared(SharedMessage message) {
+        ByteBuf head = message.head();
+        if (head != null) {
+            encoder.messageBegins();
+            encoder.copy(head);
+        }
+        int spareBytes = encoder.spareBytes();
+        encoder.drain();
+        if (head == null) {
+            write(SharedMessage.firstByte(protocol));
+        }
+        int bytes = message.body().readableBytes();
+        flushes.traffic().sent(bytes);
+        int counted = unsent.deliveryBegins(bytes, spareBytes);
+        ReferenceCounted body = message.retainBody();
+        channel.write(message.body().retainedDuplicate()).addListener(sent -> {
+            unsent.deliveryEnds(counted);
+            body.release();
+        });
     }
 
     /** Returns whether the connection is open. Closes it if the client does not read its messages. */

@@ -25,22 +25,60 @@ final class SharedMessage extends AbstractReferenceCounted {
 
     private final Encoded encoded;
     private final byte[][] items;
+    private final @Nullable ByteBuf head;
+    private final ByteBuf body;
 
     /** Encodes a message. A large one counts once in the memory of the server, for all connections together. */
     SharedMessage(ServerConnection first, byte[]... items) {
         this.items = items;
+        int length = length(items, items.length);
+        OutputBudget budget = first.memory().budget();
+        if (length < LARGE_BYTES) {
+            encoded = new Encoded(encode(items, items.length, Unpooled.buffer(length)), null);
+        } else if (budget.hasRoomForMessage(length)) {
+            encoded = new Encoded(encode(items, items.length, first.allocator().directBuffer(length)), budget);
+        } else {
+            encoded = new Encoded(Unpooled.EMPTY_BUFFER, null);
+        }
+        head = null;
+        body = encoded.body;
+    }
+
+    /** See {@link #sharesEndWith}. */
+    SharedMessage(SharedMessage earlier, byte[]... items) {
+        this.items = items;
+        int last = items.length - 1;
+        int lastBytes = length(items[last]);
+        encoded = earlier.encoded;
+        encoded.retain();
+        head = encode(items, last, Unpooled.buffer(length(items, last)));
+        body = earlier.body.slice(earlier.body.writerIndex() - lastBytes, lastBytes);
+    }
+
+    /** Returns whether a further message can share the last item of this one, and needs only a short {@link #head} of its own. */
+    boolean sharesEndWith(byte[][] further) {
+        int last = further.length - 1;
+        return isLarge() && further[last] == items[items.length - 1] && length(further, last) < LARGE_BYTES;
+    }
+
+    private static int length(byte[][] items, int count) {
         int length = header('*', items.length).length;
-        for (byte[] item : items) {
-            length += header('$', item.length).length + item.length + CRLF.length;
+        for (int i = 0; i < count; i++) {
+            length += length(items[i]);
         }
-        boolean isLarge = length >= LARGE_BYTES;
-        ByteBuf body = isLarge ? first.allocator().directBuffer(length) : Unpooled.buffer(length);
-        body.writeBytes(header('*', items.length));
-        for (byte[] item : items) {
-            body.writeBytes(header('$', item.length)).writeBytes(item).writeBytes(CRLF);
+        return length;
+    }
+
+    private static int length(byte[] item) {
+        return header('$', item.length).length + item.length + CRLF.length;
+    }
+
+    private static ByteBuf encode(byte[][] items, int count, ByteBuf out) {
+        out.writeBytes(header('*', items.length));
+        for (int i = 0; i < count; i++) {
+            out.writeBytes(header('$', items[i].length)).writeBytes(items[i]).writeBytes(CRLF);
         }
-        body.skipBytes(1); // Each protocol has its own first byte.
-        encoded = new Encoded(body, isLarge ? first.memory().budget() : null);
+        return out.skipBytes(1); // Each protocol has its own first byte.
     }
 
     private static byte[] header(char type, int number) {
@@ -49,6 +87,11 @@ final class SharedMessage extends AbstractReferenceCounted {
 
     boolean isLarge() {
         return encoded.budget != null;
+    }
+
+    /** Returns whether there was no memory to encode the message. */
+    boolean lacksMemory() {
+        return !body.isReadable();
     }
 
     /** Returns the message for a connection that cannot send it now. */
@@ -61,9 +104,20 @@ final class SharedMessage extends AbstractReferenceCounted {
         return FIRST_BYTES.slice(protocol == 3 ? 1 : 0, 1);
     }
 
-    /** Returns the encoded message without its first byte. */
+    /** Returns what connections copy between the first byte and the {@link #body}; null for nothing. */
+    @Nullable
+    ByteBuf head() {
+        return head;
+    }
+
+    /** Returns the bytes that no earlier message has too. */
+    int ownBytes() {
+        return (head == null ? body : head).readableBytes();
+    }
+
+    /** Returns the rest of the encoded message. */
     ByteBuf body() {
-        return encoded.body;
+        return body;
     }
 
     /** Keeps {@link #body} until the result is released. The result does not refer to the items, which no account counts after the delivery. */
@@ -89,7 +143,7 @@ final class SharedMessage extends AbstractReferenceCounted {
             this.body = body;
             this.budget = budget;
             if (budget != null) {
-                budget.add(takenBytes());
+                budget.addMessage(takenBytes());
             }
         }
 
@@ -101,7 +155,7 @@ final class SharedMessage extends AbstractReferenceCounted {
         @Override
         protected void deallocate() {
             if (budget != null) {
-                budget.add(-takenBytes());
+                budget.addMessage(-takenBytes());
             }
             body.release();
         }

@@ -61,6 +61,17 @@ class StuckClientsTest {
             channel.writeInbound(buffer(input));
         }
 
+        String readAll() {
+            clientReads = true;
+            channel.runPendingTasks();
+            channel.flush();
+            StringBuilder sent = new StringBuilder();
+            for (ByteBuf part; (part = channel.readOutbound()) != null; part.release()) {
+                sent.append(TestBytes.text(part));
+            }
+            return sent.toString();
+        }
+
         void endInput() {
             channel.pipeline().fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
         }
@@ -180,6 +191,46 @@ class StuckClientsTest {
         assertThat(budget.account().usedBytes()).isGreaterThan(400_000);
         client.channel.close();
         assertThat(budget.account().usedBytes()).isZero();
+    }
+
+    @Test
+    void messagesThatEndAlikeShareTheirEnd() {
+        String text = "v".repeat(100_000);
+        byte[] end = TestBytes.bytes(text);
+        try (Broadcaster.Series series = new Broadcaster().series(null)) {
+            for (int i = 10; i < 70; i++) {
+                Client client = new Client("");
+                client.clientReads = false;
+                assertThat(series.send(
+                                new Broadcaster.Receiver[] {() -> client.connection}, TestBytes.bytes("p" + i), end))
+                        .isTrue();
+            }
+        }
+        settle();
+        assertThat(budget.held()).isLessThan(4L * end.length);
+
+        for (int i = 10; i < 70; i++) {
+            assertThat(clients.get(i - 10).readAll())
+                    .isEqualTo("*2\r\n$3\r\np" + i + "\r\n$100000\r\n" + text + "\r\n");
+        }
+    }
+
+    @Test
+    void aBurstOfLargeMessagesDisconnectsTheReceiversThatExceedTheMemory() {
+        byte[] message = new byte[LARGE_BYTES];
+        Broadcaster broadcaster = new Broadcaster();
+        for (int i = 0; i < 20; i++) {
+            Client client = new Client("");
+            client.clientReads = false;
+            broadcaster.send(new Broadcaster.Receiver[] {() -> client.connection}, null, message);
+        }
+        assertThat(budget.held()).isLessThan(ledger.heapBytes() / 3);
+        assertThat(clients.get(0).wasClosed).isFalse();
+        assertThat(clients.get(19).wasClosed).isTrue();
+
+        Client other = new Client("");
+        broadcaster.send(new Broadcaster.Receiver[] {() -> other.connection}, null, new byte[10_000]);
+        assertThat(other.readAll()).hasSizeGreaterThan(10_000);
     }
 
     @Test
