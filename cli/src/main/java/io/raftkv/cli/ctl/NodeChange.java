@@ -31,8 +31,8 @@ final class NodeChange {
     private final Duration longest;
     private final Poll poll;
     private String printed = "";
-    /** The members that had the name {@link #leaves} before the request: two while one replaces the other at its address. */
-    private @Nullable Set<Long> leaving;
+    /** The id of the node that shall leave, or of a known one that shall be added. Its address may soon name another node. */
+    private @Nullable Long subject;
 
     NodeChange(CtlSession session, @Nullable String joins, @Nullable String leaves, Duration longest) {
         this.session = session;
@@ -72,10 +72,11 @@ final class NodeChange {
     }
 
     private long request() {
-        if (leaving == null) {
-            leaving =
-                    leaves == null ? Set.of() : idsToLeave(session.coordinator().nodes());
+        CoordinatorNodes before = session.coordinator().nodes();
+        if (leaves != null && subject != null && !isMember(before, subject)) {
+            return before.version(); // The reply to an earlier try was lost.
         }
+        subject = subject(before);
         if (joins == null) {
             return session.coordinator().removeNode(String.valueOf(leaves));
         }
@@ -90,27 +91,26 @@ final class NodeChange {
                 .toList();
     }
 
-    private Set<Long> idsToLeave(CoordinatorNodes nodes) {
-        return members(nodes).stream()
-                .filter(row -> row.isNamed(String.valueOf(leaves)))
-                .map(CoordinatorNodes.Row::id)
-                .collect(Collectors.toSet());
+    private static boolean isMember(CoordinatorNodes nodes, long id) {
+        return members(nodes).stream().anyMatch(row -> row.id() == id);
     }
 
-    /** A new member has just caught up. So of two nodes with one address, one that is unreachable is the old one. */
-    private boolean hasStayed(CoordinatorNodes nodes, Set<Long> before) {
-        return !before.isEmpty() && idsToLeave(nodes).containsAll(before)
-                || joins != null
-                        && before.size() > 1
-                        && members(nodes).stream().anyMatch(row -> before.contains(row.id()) && !row.isVoter());
+    /** Of two nodes with one address, a replacement means the member, and other requests mean the node that is being added. */
+    private @Nullable Long subject(CoordinatorNodes nodes) {
+        return members(nodes).stream()
+                .filter(row -> row.isNamed(String.valueOf(leaves != null ? leaves : joins)))
+                .map(CoordinatorNodes.Row::id)
+                .reduce((member, added) -> joins != null && leaves != null ? member : added)
+                .orElse(null);
     }
 
     private String result(CoordinatorNodes nodes) {
         List<CoordinatorNodes.Row> members = members(nodes);
-        if (joins != null && members.stream().noneMatch(row -> row.isNamed(joins))) {
-            throw new IllegalStateException(joins + " is not a member: the request was cancelled");
-        } else if (leaving != null && hasStayed(nodes, leaving)) {
-            throw new IllegalStateException(leaves + " has not left: the request was cancelled");
+        if (leaves != null && subject != null && isMember(nodes, subject)) {
+            throw new IllegalStateException(leaves + " has not left: the request was cancelled, or came too late");
+        } else if (joins != null && members.stream().noneMatch(row -> row.isNamed(joins))
+                || leaves == null && subject != null && !isMember(nodes, subject)) {
+            throw new IllegalStateException(joins + " was not added: the request was cancelled");
         }
         String names = members.stream().map(CoordinatorNodes.Row::address).collect(Collectors.joining(", "));
         return "ok, " + members.size() + (members.size() == 1 ? " node: " : " nodes: ") + names + advice(members);
@@ -128,7 +128,8 @@ final class NodeChange {
                 : dead + "\n" + size
                         + (size == 1
                                 ? " node survives no failure"
-                                : " nodes survive no more failures than " + (size - 1) + " nodes")
+                                : " nodes survive no more failures than "
+                                        + (size == 2 ? "1 node" : size - 1 + " nodes"))
                         + "; use 3 or 5 nodes: coordinator add another node, or coordinator remove one";
     }
 

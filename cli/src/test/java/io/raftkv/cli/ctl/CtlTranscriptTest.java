@@ -294,6 +294,8 @@ class CtlTranscriptTest {
             assertThat(run.err()).contains("127.0.0.1:3 has not left: the request was cancelled");
         });
         store.hasJoiningNode = true;
+        assertThat(one("coordinator", "add", ":3").err()).contains("127.0.0.1:3 was not added");
+        store.hasJoiningNode = true;
         assertThat(one("coordinator", "remove", ":3").out())
                 .as("the cancellation itself")
                 .startsWith("ok");

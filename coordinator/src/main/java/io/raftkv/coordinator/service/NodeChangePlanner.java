@@ -70,7 +70,7 @@ final class NodeChangePlanner {
         peers.searchFor(name);
         throw new Refusal("NOTREADY no new coordinator node was found at " + name
                 + (known != null && answers(known)
-                        ? ", where node " + Long.toHexString(known.id()) + " still runs"
+                        ? "; the member " + known + " still runs"
                         : "; start it there with an empty data folder and the cluster name of the other nodes"));
     }
 

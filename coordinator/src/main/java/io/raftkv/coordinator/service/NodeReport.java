@@ -22,7 +22,10 @@ record NodeReport(GroupStatus status, CoordinatorMembers nodes, DiscoveredPeers 
     RespValue toReply() {
         CoordinatorMembers.Change change = nodes.change();
         List<CoordinatorNodes.Row> rows = new ArrayList<>();
-        nodes.all().forEach(node -> rows.add(row(node, memberState(node, change))));
+        nodes.members().forEach(node -> rows.add(row(node, memberState(node, change))));
+        if (change != null && change.joins() != null) {
+            rows.add(row(change.joins(), memberState(change.joins(), change)));
+        }
         for (NodeAnnouncement announcement : peers.announcements()) {
             if (nodes.node(announcement.id()) == null) {
                 rows.add(row(announcement.node(), nodes.hasLeft(announcement.id()) ? "removed" : "waiting"));

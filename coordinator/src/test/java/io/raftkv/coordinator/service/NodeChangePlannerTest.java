@@ -79,7 +79,7 @@ class NodeChangePlannerTest {
         hear(B, NodeAnnouncement.Stage.MEMBER, cluster);
         assertThat(planner.plan(nodes, B.address(), "")).isEqualTo(new Command.ChangeNodes(B, 0));
         assertThatThrownBy(() -> planner.plan(nodes, B.address(), B.address()))
-                .hasMessageEndingWith("where node 2 still runs");
+                .hasMessageEndingWith("(node 2) still runs");
         assertThatThrownBy(() -> planner.plan(nodes, B.address(), C.address()))
                 .hasMessageContaining("is a member already, and cannot replace");
     }

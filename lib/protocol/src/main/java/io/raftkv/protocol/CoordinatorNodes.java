@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param term the Raft term
  * @param commit the index of the last committed entry
  * @param last the index of the last entry
- * @param nodes members, future members, and new nodes that wait to be added
+ * @param nodes the members, then the node that is being added, then those that wait to be added
  */
 public record CoordinatorNodes(
         long version, @Nullable String change, long term, long commit, long last, List<Row> nodes) {
