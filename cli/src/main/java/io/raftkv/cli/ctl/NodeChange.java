@@ -110,7 +110,7 @@ final class NodeChange {
             throw new IllegalStateException(leaves + " has not left: the request was cancelled, or came too late");
         } else if (joins != null && members.stream().noneMatch(row -> row.isNamed(joins))
                 || leaves == null && subject != null && !isMember(nodes, subject)) {
-            throw new IllegalStateException(joins + " was not added: the request was cancelled");
+            throw new IllegalStateException(joins + " was not added: the request was cancelled, or came too late");
         }
         String names = members.stream().map(CoordinatorNodes.Row::address).collect(Collectors.joining(", "));
         return "ok, " + members.size() + (members.size() == 1 ? " node: " : " nodes: ") + names + advice(members);
