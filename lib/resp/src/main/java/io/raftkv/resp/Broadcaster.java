@@ -61,6 +61,9 @@ public final class Broadcaster {
     /** See {@link #series}. Threads: one. */
     public final class Series implements AutoCloseable {
         private final @Nullable RespConnection publisher;
+        /** The loops whose cost has the shared end already. */
+        private final List<EventLoop> charged = new ArrayList<>();
+
         private @Nullable SharedMessage last;
 
         private Series(@Nullable RespConnection publisher) {
@@ -77,10 +80,14 @@ public final class Broadcaster {
             last = message;
             boolean isComplete = true;
             for (EventLoop loop : loopsOf(receivers)) {
+                boolean isCharged = charged.contains(loop);
+                if (!isCharged && message.head() != null) {
+                    charged.add(loop);
+                }
                 isComplete &= lanes.computeIfAbsent(
                                 loop,
                                 added -> new Lane(added, first.memory().budget().account()))
-                        .add(new Delivery(message, receivers), publisher);
+                        .add(new Delivery(message, message.size(isCharged), receivers), publisher);
             }
             return isComplete;
         }
@@ -119,10 +126,10 @@ public final class Broadcaster {
         long cost;
         private int next;
 
-        Delivery(SharedMessage message, Receiver[] receivers) {
+        Delivery(SharedMessage message, int bytes, Receiver[] receivers) {
             this.receivers = receivers;
             messages.add(message);
-            cost = MESSAGE_COST + message.ownBytes() + (long) CONNECTION_COST * receivers.length;
+            cost = MESSAGE_COST + bytes + (long) CONNECTION_COST * receivers.length;
         }
 
         /** Takes over the messages of a later delivery if it has the same receivers, and none of them has got a message yet. */

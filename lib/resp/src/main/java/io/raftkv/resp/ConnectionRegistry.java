@@ -263,10 +263,11 @@ final class ConnectionRegistry implements OpenConnections {
     }
 
     /**
-     * Closes connections that hold memory and make no progress, if other connections wait for memory.
+     * Closes connections that hold memory and make no progress, if other connections wait for memory, or unread messages use it up.
+     * A message counts at the port of its first receiver, and those of both ports can keep it.
      */
     private void relieve(OutputBudget budget, boolean ofSecondPort) {
-        if (budget.isAwaited()) {
+        if (budget.isAwaited() || output.isFullOfMessages() || outputOfSecond.isFullOfMessages()) {
             open.keySet().stream()
                     .filter(connection -> connection.isAtSecondPort() == ofSecondPort)
                     .forEach(connection -> connection.runOnLoop(() -> connection.closeIfStalled(STALL_NANOS)));

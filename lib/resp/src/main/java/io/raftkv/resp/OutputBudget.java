@@ -196,6 +196,11 @@ final class OutputBudget {
         return kept < maxItemBytes() || kept + 2 * bytes <= hardMaxBytes;
     }
 
+    /** Returns whether unread messages alone use up the budget. The next one cannot wait for room. */
+    boolean isFullOfMessages() {
+        return messages.get() >= maxBytes;
+    }
+
     /** Like {@link #add}, for a large message. */
     void addMessage(long bytes) {
         messages.addAndGet(bytes);

@@ -294,8 +294,8 @@ final class ServerConnection implements RespConnection {
     }
 
     /**
-     * Closes the connection if it holds memory and has made no progress for {@code forNanos}. Called only while other
-     * connections wait for memory. Clients who have not authenticated get no time.
+     * Closes the connection if it holds memory and has made no progress for {@code forNanos}. Called only while
+     * memory is short. Clients who have not authenticated get no time.
      */
     void closeIfStalled(long forNanos) {
         if (isStranger && unsent.bytes() > 0) {

@@ -18,6 +18,9 @@ final class SharedMessage extends AbstractReferenceCounted {
     /** A smaller message costs less as a copy than as a buffer of its own. */
     private static final int LARGE_BYTES = 4096;
 
+    /** Each connection copies the head. */
+    private static final int MAX_HEAD_BYTES = 32 * 1024;
+
     private static final byte[] CRLF = {'\r', '\n'};
 
     private static final ByteBuf FIRST_BYTES = Unpooled.unreleasableBuffer(
@@ -27,6 +30,7 @@ final class SharedMessage extends AbstractReferenceCounted {
     private final byte[][] items;
     private final @Nullable ByteBuf head;
     private final ByteBuf body;
+    private final int size;
 
     /** Encodes a message. A large one counts once in the memory of the server, for all connections together. */
     SharedMessage(ServerConnection first, byte[]... items) {
@@ -40,6 +44,7 @@ final class SharedMessage extends AbstractReferenceCounted {
         } else {
             encoded = new Encoded(Unpooled.EMPTY_BUFFER, null);
         }
+        size = length;
         head = null;
         body = encoded.body;
     }
@@ -53,12 +58,15 @@ final class SharedMessage extends AbstractReferenceCounted {
         encoded.retain();
         head = encode(items, last, Unpooled.buffer(length(items, last)));
         body = earlier.body.slice(earlier.body.writerIndex() - lastBytes, lastBytes);
+        size = head.writerIndex() + lastBytes;
     }
 
     /** Returns whether a further message can share the last item of this one, and needs only a short {@link #head} of its own. */
     boolean sharesEndWith(byte[][] further) {
         int last = further.length - 1;
-        return isLarge() && further[last] == items[items.length - 1] && length(further, last) < LARGE_BYTES;
+        return isLarge()
+                && further[last] == items[items.length - 1]
+                && length(further, last) < Math.min(further[last].length, MAX_HEAD_BYTES);
     }
 
     private static int length(byte[][] items, int count) {
@@ -110,9 +118,9 @@ final class SharedMessage extends AbstractReferenceCounted {
         return head;
     }
 
-    /** Returns the bytes that no earlier message has too. */
-    int ownBytes() {
-        return (head == null ? body : head).readableBytes();
+    /** Returns the encoded size, without the last item if {@code isEndCounted}. */
+    int size(boolean isEndCounted) {
+        return head != null && isEndCounted ? head.readableBytes() : size;
     }
 
     /** Returns the rest of the encoded message. */

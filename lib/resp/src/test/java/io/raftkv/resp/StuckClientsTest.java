@@ -225,6 +225,7 @@ class StuckClientsTest {
             broadcaster.send(new Broadcaster.Receiver[] {() -> client.connection}, null, message);
         }
         assertThat(budget.held()).isLessThan(ledger.heapBytes() / 3);
+        assertThat(budget.isFullOfMessages()).isTrue();
         assertThat(clients.get(0).wasClosed).isFalse();
         assertThat(clients.get(19).wasClosed).isTrue();
 
