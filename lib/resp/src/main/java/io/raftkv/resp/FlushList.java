@@ -9,6 +9,9 @@ import java.util.ArrayDeque;
  * <p>Threads: the event loop.
  */
 final class FlushList {
+    /** See {@link #shareBytes}. */
+    private static final int SHARED_BYTES = 2 << 20;
+
     private final EventLoop loop;
     private final Runnable task = this::flushAll;
     private final ArrayDeque<ServerConnection> waiting = new ArrayDeque<>();
@@ -26,6 +29,11 @@ final class FlushList {
     void add(ServerConnection connection) {
         waiting.add(connection);
         plan();
+    }
+
+    /** Returns how much output a connection may keep until the flush. No budget counts it, and one task can write to thousands. */
+    int shareBytes() {
+        return SHARED_BYTES / (waiting.size() + 1);
     }
 
     private void plan() {

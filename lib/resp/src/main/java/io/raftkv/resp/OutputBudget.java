@@ -32,8 +32,8 @@ final class OutputBudget {
 
     // The heap and the direct memory have the same limit by default, and a reply is in both for a moment.
     private static final int SHARE_OF_HEAP = 8;
-    /** Of the heap. Both ports together leave room for the largest result. */
-    private static final int PART_FOR_SLOW_READERS = 3;
+    /** Of the heap, for {@link #slowReaders} and again for {@link #messages}. */
+    private static final int PART_FOR_UNREAD = 3;
 
     private static final int PART_FOR_UNSENT = 16;
     private static final int PART_FOR_BLOCKED_INPUT = 4;
@@ -43,19 +43,18 @@ final class OutputBudget {
     private static final int GUARANTEED_BYTES = 512 << 10;
 
     private final long maxBytes;
-    /** For output that cannot wait. */
-    private final long hardMaxBytes;
-
     private final Account account;
+    // The limits for memory that is taken without a reservation. The ports of a server share them.
     final SlowReaders slowReaders;
+    final UnreadMessages messages;
+    final ReadBuffers readBuffers;
+
     private final AtomicBoolean isPollPlanned = new AtomicBoolean();
     private final AtomicLong held = new AtomicLong();
     /** The part of {@link #held} that waits for sockets. */
     private final AtomicLong unsent = new AtomicLong();
     /** The connections that have such output. */
     private final AtomicInteger withUnsent = new AtomicInteger();
-    /** The part of {@link #held} for large {@link SharedMessage messages}. */
-    private final AtomicLong messages = new AtomicLong();
     /** Not part of {@link #held}, because the commands in this input may have to wait for memory. */
     private final AtomicLong keptInput = new AtomicLong();
 
@@ -74,8 +73,20 @@ final class OutputBudget {
     OutputBudget(long maxBytes, Ledger ledger, String name) {
         this.maxBytes = maxBytes;
         this.account = ledger.open(name, Account.Kind.RESERVED, GUARANTEED_BYTES);
-        this.hardMaxBytes = Math.max(maxBytes, ledger.heapBytes() / PART_FOR_SLOW_READERS);
-        this.slowReaders = new SlowReaders(hardMaxBytes);
+        long unreadBytes = ledger.heapBytes() / PART_FOR_UNREAD;
+        // Replies that fit into the budgets of both ports disconnect no client.
+        this.slowReaders = new SlowReaders(Math.max(2 * maxBytes, unreadBytes));
+        this.messages = new UnreadMessages(maxBytes, Math.max(maxBytes, unreadBytes));
+        this.readBuffers = new ReadBuffers(maxBytes / 2);
+    }
+
+    /** Creates the budget for the second port of a server. */
+    OutputBudget(OutputBudget first, Ledger ledger, String name) {
+        this.maxBytes = first.maxBytes;
+        this.account = ledger.open(name, Account.Kind.RESERVED, GUARANTEED_BYTES);
+        this.slowReaders = first.slowReaders;
+        this.messages = first.messages;
+        this.readBuffers = first.readBuffers;
     }
 
     /** Creates a budget of one eighth of the heap, and at least twice the size of the largest request. */
@@ -187,23 +198,9 @@ final class OutputBudget {
         }
     }
 
-    /**
-     * Returns whether a further large message may be encoded. One command can send thousands, before any client could read them. Each may take
-     * half of the room that is left, so smaller ones still fit after such a burst.
-     */
-    boolean hasRoomForMessage(long bytes) {
-        long kept = messages.get();
-        return kept < maxItemBytes() || kept + 2 * bytes <= hardMaxBytes;
-    }
-
-    /** Returns whether unread messages alone use up the budget. The next one cannot wait for room. */
-    boolean isFullOfMessages() {
-        return messages.get() >= maxBytes;
-    }
-
     /** Like {@link #add}, for a large message. */
     void addMessage(long bytes) {
-        messages.addAndGet(bytes);
+        messages.add(bytes);
         add(bytes);
     }
 

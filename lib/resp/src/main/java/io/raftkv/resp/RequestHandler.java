@@ -39,6 +39,10 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     /** The input behind {@link #input}. Empty unless the connection is paused. */
     private final InputBacklog backlog = new InputBacklog();
 
+    private final ReadBuffers readBuffers;
+    /** The memory of {@link #input} that is counted there. */
+    private int countedBytes;
+
     private boolean connected;
     private boolean paused;
     private boolean resumeScheduled;
@@ -54,6 +58,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
                 limits, connection.memory()::admit, connection.memory()::admitToHeap, connection::isStranger);
         this.channel = channel;
         this.onClosed = onClosed;
+        this.readBuffers = connection.memory().budget().readBuffers;
         connection.onProgress(this::progressed);
     }
 
@@ -102,6 +107,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     private void disconnect() {
         connection.ended();
         input.release();
+        countInput();
         backlog.release();
         if (connected) {
             handler.disconnected(connection);
@@ -211,6 +217,9 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
                     if (decoder.isSkipping()) {
                         connection.memory().dropRequest();
                     }
+                    if (in.readableBytes() > ReadBuffers.SHORT_BYTES && readBuffers.isFull()) {
+                        throw new ProtocolError("there is no memory for a long inline request");
+                    }
                     break;
                 }
                 if (args.length == 0) {
@@ -230,6 +239,16 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
         } else {
             input.trim(channel.alloc());
         }
+        countInput();
+    }
+
+    private void countInput() {
+        ByteBuf rest = input.buffer();
+        int bytes = rest == null ? 0 : rest.capacity();
+        if (bytes != countedBytes) {
+            readBuffers.add(bytes - countedBytes);
+            countedBytes = bytes;
+        }
     }
 
     /** Executes no command until {@link #resume}. The rest of the input is kept. */
@@ -246,6 +265,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
                 channel.read();
             }
         }
+        countInput();
     }
 
     private long undecodedBytes() {

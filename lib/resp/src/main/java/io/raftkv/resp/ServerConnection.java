@@ -113,7 +113,8 @@ final class ServerConnection implements RespConnection {
         this.rest = new PipelineRest(channel.eventLoop());
         this.pushLimit = new PushLimit(backPressure.maxPushBytes());
         this.encoder = new RespEncoder(channel.alloc(), this::write);
-        this.unsent = new UnsentOutput(channel, encoder, output, this::drained);
+        this.unsent = new UnsentOutput(
+                channel, encoder, output, bytes -> output.slowReaders.count(this, bytes), this::drained);
         this.memory = new ReplyMemory(channel, unsent, backPressure, output, this::drained);
         this.replies = new ReplyQueue(encoder, this::repliesWritten, memory::release);
         int high = backPressure.maxBytes();
@@ -306,6 +307,17 @@ final class ServerConnection implements RespConnection {
         }
     }
 
+    /** See {@link SlowReaders}. */
+    void closeAsSlowest() {
+        if (channel.isOpen()) {
+            LOG.warn(
+                    "{}: closed, because unread output uses up the memory; it had {} bytes",
+                    this,
+                    unsent.countedBytes());
+            close();
+        }
+    }
+
     private void closeStalled(long forNanos) {
         if (!memory.lacksInputMemory()) {
             LOG.warn(
@@ -335,6 +347,9 @@ final class ServerConnection implements RespConnection {
         rest.replied();
         memory.countDue(replies, false);
         flushSoon();
+        if (exceedsShareOfFlush()) {
+            unsent.sendEarly();
+        }
         drained();
         if (closing && replies.count() == 0) {
             finish();
@@ -365,6 +380,10 @@ final class ServerConnection implements RespConnection {
             flushComes = true;
             flushes.add(this);
         }
+    }
+
+    private boolean exceedsShareOfFlush() {
+        return unsent.bytes() + encoder.bufferedBytes() > flushes.shareBytes();
     }
 
     void flush() {
@@ -545,9 +564,8 @@ final class ServerConnection implements RespConnection {
             return;
         }
         flushSoon();
-        if (unsent.bytes() >= BURST_BYTES) {
-            channel.flush();
-            unsent.flushed();
+        if (unsent.bytes() >= BURST_BYTES || exceedsShareOfFlush()) {
+            unsent.sendEarly();
         }
     }
 
@@ -646,6 +664,7 @@ final class ServerConnection implements RespConnection {
     public void close() {
         if (eventLoop().inEventLoop()) {
             closing = true; // The rest of the input is not executed any more.
+            encoder.release(); // The end of the channel is reported only behind all waiting tasks.
         }
         rest.forbid();
         if (channel.isOpen()) {

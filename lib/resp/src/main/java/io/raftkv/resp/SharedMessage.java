@@ -39,7 +39,7 @@ final class SharedMessage extends AbstractReferenceCounted {
         OutputBudget budget = first.memory().budget();
         if (length < LARGE_BYTES) {
             encoded = new Encoded(encode(items, items.length, Unpooled.buffer(length)), null);
-        } else if (budget.hasRoomForMessage(length)) {
+        } else if (budget.messages.hasRoomFor(length)) {
             encoded = new Encoded(encode(items, items.length, first.allocator().directBuffer(length)), budget);
         } else {
             encoded = new Encoded(Unpooled.EMPTY_BUFFER, null);

@@ -1,27 +1,27 @@
 package io.raftkv.resp;
 
-import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.Set;
 
 /**
- * The connections of one port that have much unread output. The results of writes reserve nothing in the
+ * The connections of a server that have unread output. Small replies, messages and the results of writes reserve nothing in the
  * {@link OutputBudget}, and could fill the direct memory. So above a limit, the clients that have not read for the longest time are disconnected.
  *
- * <p>Threads: any.
+ * <p>A loop disconnects its clients when it next counts output. A task alone could wait behind thousands that add further output.
+ *
+ * <p>Threads: the loops of the connections.
  */
 final class SlowReaders {
-    /** A connection with less unread output does not count. */
-    static final int LEAST_BYTES = 256 << 10;
-
-    private static final Logger LOG = LoggerFactory.getLogger(SlowReaders.class);
-
     private final long maxBytes;
     /** In the order of the last progress. */
-    private final Map<Channel, Long> unread = new LinkedHashMap<>();
+    private final Map<ServerConnection, Long> unread = new LinkedHashMap<>();
+    /** The connections that no longer count, until their loop has closed them. */
+    private final Map<EventLoop, Set<ServerConnection>> leaving = new HashMap<>();
 
     private long totalBytes;
 
@@ -29,26 +29,41 @@ final class SlowReaders {
         this.maxBytes = maxBytes;
     }
 
-    /** Sets the unread output of a connection. Must be called with 0 at its end. */
-    synchronized void count(Channel channel, long bytes) {
-        long before = unread.getOrDefault(channel, 0L);
-        long now = bytes < LEAST_BYTES ? 0 : bytes;
-        if (now < before) {
-            unread.remove(channel);
+    /** Sets the unread output of a connection, and may close it or others of its loop. Must be called with 0 at its end. */
+    void count(ServerConnection connection, long bytes) {
+        update(connection, bytes).forEach(ServerConnection::closeAsSlowest);
+    }
+
+    /** Returns the connections that the calling loop must close. */
+    private synchronized Set<ServerConnection> update(ServerConnection connection, long bytes) {
+        EventLoop loop = connection.eventLoop();
+        if (!leaving.getOrDefault(loop, Set.of()).contains(connection)) {
+            set(connection, bytes);
         }
-        if (now > 0) {
-            unread.put(channel, now);
-        }
-        totalBytes += now - before;
         while (totalBytes > maxBytes) {
-            Channel slowest = unread.keySet().iterator().next();
-            long freed = Objects.requireNonNull(unread.remove(slowest));
-            totalBytes -= freed;
-            LOG.warn(
-                    "closed the connection from {}, because unread replies use up the memory; it had {} bytes",
-                    slowest.remoteAddress(),
-                    freed);
-            slowest.eventLoop().execute(slowest::close);
+            ServerConnection slowest = unread.keySet().iterator().next();
+            set(slowest, 0);
+            EventLoop its = slowest.eventLoop();
+            if (its != loop && !leaving.containsKey(its)) {
+                slowest.runOnLoop(() -> takeLeaving(its).forEach(ServerConnection::closeAsSlowest));
+            }
+            leaving.computeIfAbsent(its, first -> new HashSet<>()).add(slowest);
         }
+        return takeLeaving(loop);
+    }
+
+    private void set(ServerConnection connection, long bytes) {
+        long before = unread.getOrDefault(connection, 0L);
+        if (bytes < before) {
+            unread.remove(connection);
+        }
+        if (bytes > 0) {
+            unread.put(connection, bytes);
+        }
+        totalBytes += bytes - before;
+    }
+
+    private synchronized Set<ServerConnection> takeLeaving(EventLoop loop) {
+        return Objects.requireNonNullElse(leaving.remove(loop), Set.of());
     }
 }

@@ -5,6 +5,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.raftkv.net.tls.ServerTls;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
 
 /**
  * The output of one connection that its socket has not accepted yet. Counts its memory in the server's {@link OutputBudget}, and notices a
@@ -29,6 +30,7 @@ final class UnsentOutput {
     private final Channel channel;
     private final RespEncoder encoder;
     private final OutputBudget server;
+    private final LongConsumer onCounted;
     private final Runnable onDrained;
     /** The memory of unsent output that is counted in {@link #server}. */
     private long counted;
@@ -39,7 +41,6 @@ final class UnsentOutput {
     /** Unsent bytes of large {@link SharedMessage messages}, which count themselves, less what their deliveries take. */
     private long sharedBytes;
 
-    private boolean isSlowReader;
     private boolean drainIsWatched;
     /** Whether the socket has accepted all flushed output since the last call of {@link #isStalled}. */
     private boolean hasDrained;
@@ -52,11 +53,16 @@ final class UnsentOutput {
     /** The time of the last call of {@link #isStalled}. */
     private long lookedNanos;
 
-    /** @param onDrained called when the socket has accepted all flushed output */
-    UnsentOutput(Channel channel, RespEncoder encoder, OutputBudget server, Runnable onDrained) {
+    /**
+     * @param onCounted receives each new value of {@link #countedBytes}, and may close the connection
+     * @param onDrained called when the socket has accepted all flushed output
+     */
+    UnsentOutput(
+            Channel channel, RespEncoder encoder, OutputBudget server, LongConsumer onCounted, Runnable onDrained) {
         this.channel = channel;
         this.encoder = encoder;
         this.server = server;
+        this.onCounted = onCounted;
         this.onDrained = onDrained;
     }
 
@@ -111,6 +117,14 @@ final class UnsentOutput {
         return drainIsWatched && counted >= server.shareBytes() / 2;
     }
 
+    /** Offers all output to the socket before the next flush of the connection. */
+    void sendEarly() {
+        if (passBuffer()) {
+            channel.flush();
+        }
+        flushed();
+    }
+
     /** Counts the output that the socket has not accepted yet, and again when it has. Called after each flush. */
     void flushed() {
         count();
@@ -130,18 +144,17 @@ final class UnsentOutput {
                         + spareBytes
                         + encoder.bufferedBytes()
                         + encoder.spareBytes();
-        if (!ended && taken != counted) {
+        if (!ended) {
             setCounted(taken);
         }
     }
 
     private void setCounted(long takenBytes) {
-        if (isSlowReader || takenBytes >= SlowReaders.LEAST_BYTES) {
-            server.slowReaders.count(channel, takenBytes);
-            isSlowReader = takenBytes >= SlowReaders.LEAST_BYTES;
+        if (takenBytes != counted) {
+            server.changeUnsent(counted, takenBytes);
+            counted = takenBytes;
+            onCounted.accept(takenBytes);
         }
-        server.changeUnsent(counted, takenBytes);
-        counted = takenBytes;
     }
 
     private void drained() {

@@ -5,9 +5,11 @@ import static io.raftkv.resp.TestBytes.words;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
+import io.netty.channel.EventLoop;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.raftkv.ledger.Account;
@@ -15,6 +17,7 @@ import io.raftkv.ledger.Ledger;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -47,9 +50,13 @@ class StuckClientsTest {
         boolean wasClosed;
 
         Client(String input) {
+            this(input, budget, FlushList::new);
+        }
+
+        Client(String input, OutputBudget ofPort, Function<EventLoop, FlushList> flushes) {
             channel = new EmbeddedChannel();
             connection = new ServerConnection(
-                    1, channel, BackPressure.DEFAULT, budget, new FlushList(channel.eventLoop()), List.of(), false);
+                    1, channel, BackPressure.DEFAULT, ofPort, flushes.apply(channel.eventLoop()), List.of(), false);
             clients.add(this);
             channel.pipeline()
                     .addLast(this, new RequestHandler(connection, this, RespLimits.DEFAULT, channel, () -> {}));
@@ -132,14 +139,16 @@ class StuckClientsTest {
     void allMemoryReturns() {
         clients.forEach(client -> client.channel.finishAndReleaseAll());
         assertThat(budget.held()).isZero();
+        assertThat(budget.readBuffers.keptBytes()).isZero();
         assertThat(ledger.wantedBytes()).isZero();
     }
 
     @Test
     void tooManyUnreadResultsDisconnectTheClientThatHasWaitedLongest() {
         byte[] result = new byte[(int) (ledger.heapBytes() / 8)];
-        for (int i = 0; i < 3; i++) {
-            new Client("later\r\n").clientReads = false;
+        OutputBudget ofSecondPort = new OutputBudget(budget, ledger, "second");
+        for (OutputBudget ofPort : List.of(budget, ofSecondPort, budget)) {
+            new Client("later\r\n", ofPort, FlushList::new).clientReads = false;
         }
 
         for (Client client : clients) {
@@ -149,6 +158,85 @@ class StuckClientsTest {
 
         settle();
         assertThat(clients).map(client -> client.channel.isOpen()).containsExactly(false, true, true);
+    }
+
+    @Test
+    void manyClientsWithLittleUnreadOutputStayWithinTheSameLimit() {
+        RespValue.Push message = RespValue.push("news", RespValue.bulk(new byte[60_000]));
+        for (int i = 0; i < 1_000; i++) {
+            Client stuck = new Client("");
+            stuck.clientReads = false;
+            stuck.connection.message(message);
+            stuck.channel.runPendingTasks();
+        }
+        clients.forEach(client -> client.channel.runPendingTasks());
+
+        assertThat(budget.held()).isBetween(ledger.heapBytes() / 4, ledger.heapBytes() / 3);
+        assertThat(clients.get(0).wasClosed).isTrue();
+        assertThat(clients.get(999).wasClosed).isFalse();
+    }
+
+    @Test
+    void aBusyLoopDisconnectsItsSlowestClientBeforeItRunsATask() {
+        SlowReaders readers = new SlowReaders(100);
+        Client slowest = new Client("");
+        Client ofOtherLoop = new Client("");
+        readers.count(slowest.connection, 60);
+        readers.count(ofOtherLoop.connection, 60);
+        assertThat(slowest.wasClosed).isFalse();
+
+        readers.count(slowest.connection, 70);
+        assertThat(slowest.wasClosed).isTrue();
+        ofOtherLoop.channel.runPendingTasks();
+        assertThat(ofOtherLoop.wasClosed).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void outputForManyClientsDoesNotWaitForTheEndOfTheTask(boolean isMessage) {
+        byte[] value = new byte[20_000];
+        FlushList ofAll = new FlushList(new Client("").channel.eventLoop());
+        long unflushedBytes = 0;
+        for (int i = 0; i < 1_000; i++) {
+            Client client = new Client("later\r\n", budget, loop -> ofAll);
+            if (isMessage) {
+                client.connection.message(RespValue.push("news", RespValue.bulk(value)));
+            } else {
+                client.due.get(0).bulk(value);
+            }
+            unflushedBytes += client.connection.encoder().bufferedBytes();
+        }
+        assertThat(unflushedBytes).isBetween(1L << 20, 3L << 20);
+    }
+
+    @Test
+    void readsAreShortWhilePausedConnectionsKeepTooMuchInput() {
+        var reads = budget.readBuffers.newHandle();
+        reads.attemptedBytesRead(reads.guess());
+        reads.lastBytesRead(reads.guess()); // After a full read, the next one is longer.
+        while (!budget.readBuffers.isFull()) {
+            new Client("block\r\n" + "ping\r\n".repeat(10_000));
+        }
+        assertThat(clients).hasSizeBetween(100, 200);
+        ByteBuf whileFull = reads.allocate(UnpooledByteBufAllocator.DEFAULT);
+        clients.get(0).channel.close();
+        ByteBuf afterwards = reads.allocate(UnpooledByteBufAllocator.DEFAULT);
+
+        assertThat(whileFull.capacity()).isEqualTo(ReadBuffers.SHORT_BYTES).isLessThan(afterwards.capacity());
+        whileFull.release();
+        afterwards.release();
+    }
+
+    @Test
+    void unfinishedInlineRequestsCannotFillTheMemory() {
+        for (int i = 0; i < 200; i++) {
+            new Client("echo " + "x".repeat(60_000));
+        }
+        assertThat(budget.readBuffers.keptBytes()).isLessThan(budget.maxItemBytes() + (64 << 10));
+        assertThat(clients.get(199).readAll()).startsWith("-ERR Protocol error: there is no memory");
+        assertThat(new Client("echo short\r\n").readAll()).isEqualTo("$5\r\nshort\r\n");
+        clients.get(0).send("\r\n");
+        assertThat(clients.get(0).readAll()).startsWith("$60000\r\n");
     }
 
     /** The process pays for the capacity of a buffer, not for its content. */
@@ -225,7 +313,7 @@ class StuckClientsTest {
             broadcaster.send(new Broadcaster.Receiver[] {() -> client.connection}, null, message);
         }
         assertThat(budget.held()).isLessThan(ledger.heapBytes() / 3);
-        assertThat(budget.isFullOfMessages()).isTrue();
+        assertThat(budget.messages.fillBudget()).isTrue();
         assertThat(clients.get(0).wasClosed).isFalse();
         assertThat(clients.get(19).wasClosed).isTrue();
 

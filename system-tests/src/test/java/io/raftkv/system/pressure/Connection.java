@@ -87,7 +87,8 @@ final class Connection implements AutoCloseable {
         flush();
     }
 
-    private void write(String text) throws IOException {
+    /** Adds any text to the pipeline. */
+    void write(String text) throws IOException {
         out.write(text.getBytes(ISO_8859_1));
     }
 
