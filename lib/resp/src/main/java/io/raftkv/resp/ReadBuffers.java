@@ -8,7 +8,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Chooses the size of reads for the connections of a server. A connection that pauses keeps its last read, of up to 64 KiB. Thousands of these
- * could fill the direct memory, so above a limit all reads are short.
+ * could fill the direct memory, so above a limit all reads are short. A record of TLS and an inline command can be longer all the same,
+ * so a second limit refuses those.
  *
  * <p>Threads: any.
  */
@@ -17,6 +18,8 @@ final class ReadBuffers extends AdaptiveRecvByteBufAllocator {
 
     /** As Netty sets it for its own allocator. */
     private static final int READS_AT_ONCE = 16;
+
+    private static final int SECOND_LIMIT_FACTOR = 3;
 
     private final long maxBytes;
     private final AtomicLong kept = new AtomicLong();
@@ -37,6 +40,11 @@ final class ReadBuffers extends AdaptiveRecvByteBufAllocator {
 
     boolean isFull() {
         return kept.get() >= maxBytes;
+    }
+
+    /** Returns whether a connection must not keep so many bytes, which are counted already. */
+    boolean refuses(int bytes) {
+        return bytes > SHORT_BYTES && kept.get() > SECOND_LIMIT_FACTOR * maxBytes;
     }
 
     @Override

@@ -182,7 +182,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     private void keep(ByteBuf piece) {
         try {
             if (!connection.memory().keepInput(piece.readableBytes())) {
-                connection.refuseInput();
+                connection.refuseInput(undecodedBytes());
                 return;
             }
             connection.inputArrived(piece.readableBytes());
@@ -217,9 +217,6 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
                     if (decoder.isSkipping()) {
                         connection.memory().dropRequest();
                     }
-                    if (in.readableBytes() > ReadBuffers.SHORT_BYTES && readBuffers.isFull()) {
-                        throw new ProtocolError("there is no memory for a long inline request");
-                    }
                     break;
                 }
                 if (args.length == 0) {
@@ -245,9 +242,15 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     private void countInput() {
         ByteBuf rest = input.buffer();
         int bytes = rest == null ? 0 : rest.capacity();
-        if (bytes != countedBytes) {
-            readBuffers.add(bytes - countedBytes);
+        int more = bytes - countedBytes;
+        if (more != 0) {
+            readBuffers.add(more);
             countedBytes = bytes;
+        }
+        if (rest != null && more > 0 && readBuffers.refuses(rest.readableBytes())) {
+            connection.refuseInput(undecodedBytes());
+            input.release();
+            countInput();
         }
     }
 

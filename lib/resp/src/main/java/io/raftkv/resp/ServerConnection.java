@@ -265,13 +265,13 @@ final class ServerConnection implements RespConnection {
         close();
     }
 
-    /** Closes the connection, because it is paused and there is no memory for the rest of its input. */
-    void refuseInput() {
+    /** Closes the connection, because there is no memory for the rest of its input. */
+    void refuseInput(long waitingBytes) {
         LOG.warn(
-                "{}: closed, because the client has sent {} bytes of commands without reading their replies, and the"
+                "{}: closed, because {} bytes of its commands wait, and the"
                         + " memory for clients (maxmemory-clients) is used up; send shorter pipelines, or raise -Xmx",
                 this,
-                memory.keptInput());
+                waitingBytes);
         memory.releaseInput(memory.keptInput()); // At once, so that other pipelines continue.
         close();
     }
@@ -327,7 +327,7 @@ final class ServerConnection implements RespConnection {
                     TimeUnit.NANOSECONDS.toSeconds(forNanos));
             close();
         } else if (!memory.mayKeepInput()) {
-            refuseInput();
+            refuseInput(memory.keptInput());
         }
     }
 

@@ -27,6 +27,9 @@ final class UnsentOutput {
     /** The objects of a large {@link SharedMessage} in the output of one connection. The budget counts them twice, to spare the heap. */
     private static final int DELIVERY_BYTES = 500;
 
+    /** With TLS, unread output costs about twice its size, and at most this much more: for unfinished records in both directions. */
+    private static final int TLS_BYTES = 64 * 1024;
+
     private final Channel channel;
     private final RespEncoder encoder;
     private final OutputBudget server;
@@ -54,7 +57,7 @@ final class UnsentOutput {
     private long lookedNanos;
 
     /**
-     * @param onCounted receives each new value of {@link #countedBytes}, and may close the connection
+     * @param onCounted receives the memory that the output costs whenever that changes, and may close the connection
      * @param onDrained called when the socket has accepted all flushed output
      */
     UnsentOutput(
@@ -153,7 +156,7 @@ final class UnsentOutput {
         if (takenBytes != counted) {
             server.changeUnsent(counted, takenBytes);
             counted = takenBytes;
-            onCounted.accept(takenBytes);
+            onCounted.accept(takenBytes + (ServerTls.isEncrypted(channel) ? Math.min(takenBytes, TLS_BYTES) : 0));
         }
     }
 

@@ -229,11 +229,11 @@ class StuckClientsTest {
 
     @Test
     void unfinishedInlineRequestsCannotFillTheMemory() {
-        for (int i = 0; i < 200; i++) {
+        for (int i = 0; i < 500; i++) {
             new Client("echo " + "x".repeat(60_000));
         }
-        assertThat(budget.readBuffers.keptBytes()).isLessThan(budget.maxItemBytes() + (64 << 10));
-        assertThat(clients.get(199).readAll()).startsWith("-ERR Protocol error: there is no memory");
+        assertThat(budget.readBuffers.keptBytes()).isLessThan(ledger.heapBytes() / 5);
+        assertThat(clients.get(499).wasClosed).isTrue();
         assertThat(new Client("echo short\r\n").readAll()).isEqualTo("$5\r\nshort\r\n");
         clients.get(0).send("\r\n");
         assertThat(clients.get(0).readAll()).startsWith("$60000\r\n");

@@ -63,10 +63,11 @@ class ManyStuckClientsIT {
     @Test
     void unfinishedInlineCommands() throws IOException {
         for (Connection client : clients) {
-            client.tolerate("ERR Protocol error").write("ECHO " + "x".repeat(60_000));
+            client.write("ECHO " + "x".repeat(60_000));
             client.flush();
         }
-        assertThat(clients.get(CLIENTS - 1).read().errorMessage()).contains("there is no memory");
+        Processes.patiently().failFast(node::assertHealthy).until(() -> Files.readString(node.log)
+                .contains("bytes of its commands wait"));
         assertServes();
     }
 

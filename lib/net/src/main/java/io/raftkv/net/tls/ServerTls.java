@@ -149,6 +149,11 @@ public final class ServerTls {
         return encryption == null ? 0 : encryption.encryptedOfUnfinished();
     }
 
+    /** Returns whether a connection of a server uses TLS. */
+    public static boolean isEncrypted(Channel channel) {
+        return channel.pipeline().get(PacedEncryption.class) != null;
+    }
+
     /** Returns the user whom the client's certificate names; null for none. */
     public static @Nullable String userOf(Channel channel) {
         SslHandler handler = channel.pipeline().get(SslHandler.class);

@@ -1,5 +1,6 @@
 package io.raftkv.net.tls;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.ssl.SslContext;
@@ -77,15 +78,30 @@ final class Tls13 {
         return pool;
     }
 
-    /**
-     * The server's side of a connection. Drops a failure that a step of the handshake finds after the connection was closed: its handlers are
-     * gone, so Netty would log it with all details, and strangers could fill the disk.
-     */
+    /** The server's side of a connection. */
     private static final class ServerSide extends SslHandler {
+        private static final int MAX_SPARE_BYTES = 1024;
+
         ServerSide(SSLEngine engine) {
             super(engine, false, HANDSHAKES);
         }
 
+        /** Moves an unfinished record into a buffer of its size. Netty would keep up to 128 KiB for it, also while the connection is paused. */
+        @Override
+        public void channelReadComplete(ChannelHandlerContext context) throws Exception {
+            ByteBuf unfinished = internalBuffer();
+            int bytes = unfinished.readableBytes();
+            if (bytes > 0 && unfinished.capacity() - bytes > MAX_SPARE_BYTES) {
+                // A read replaces a buffer whose content was consumed.
+                channelRead(context, context.alloc().ioBuffer(bytes).writeBytes(unfinished));
+            }
+            super.channelReadComplete(context);
+        }
+
+        /**
+         * Drops a failure that a step of the handshake finds after the connection was closed: its handlers are gone, so Netty would log it with
+         * all details, and strangers could fill the disk.
+         */
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) throws Exception {
             if (!context.isRemoved()) {
