@@ -19,6 +19,7 @@ final class ReadBuffers extends AdaptiveRecvByteBufAllocator {
     /** As Netty sets it for its own allocator. */
     private static final int READS_AT_ONCE = 16;
 
+    /** Leaves room for the short reads of as many connections as a server accepts, so that only longer rests reach the second limit. */
     private static final int SECOND_LIMIT_FACTOR = 3;
 
     private final long maxBytes;

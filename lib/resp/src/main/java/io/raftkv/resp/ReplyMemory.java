@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the memory that one connection uses for large requests and large replies. {@link UnsentOutput} counts its unsent output.
+ * Counts the memory that one connection uses for large requests and large replies. {@link UnsentOutput} counts the output that the socket has not accepted.
  *
  * <p>A large reply is created only after its size is reserved, both within the connection's limit and in the server's
  * {@link OutputBudget}. Until then its request is parked. The next reply of the connection may exceed the connection's

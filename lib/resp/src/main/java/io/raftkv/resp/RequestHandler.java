@@ -106,8 +106,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
 
     private void disconnect() {
         connection.ended();
-        input.release();
-        countInput();
+        dropInput();
         backlog.release();
         if (connected) {
             handler.disconnected(connection);
@@ -232,25 +231,33 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
             connection.refuse("ERR Protocol error: " + e.getMessage());
         }
         if (!connection.takesCommands()) {
-            input.release();
+            dropInput();
         } else {
             input.trim(channel.alloc());
+            keepInput();
         }
-        countInput();
     }
 
-    private void countInput() {
+    /** Counts the input that outlasts its read. Closes the connection if it has grown, and the server has no room for it. */
+    private void keepInput() {
         ByteBuf rest = input.buffer();
-        int bytes = rest == null ? 0 : rest.capacity();
-        int more = bytes - countedBytes;
-        if (more != 0) {
-            readBuffers.add(more);
-            countedBytes = bytes;
-        }
-        if (rest != null && more > 0 && readBuffers.refuses(rest.readableBytes())) {
+        int before = countedBytes;
+        count(rest == null ? 0 : rest.capacity());
+        if (rest != null && countedBytes > before && readBuffers.refuses(rest.readableBytes())) {
             connection.refuseInput(undecodedBytes());
-            input.release();
-            countInput();
+            dropInput();
+        }
+    }
+
+    private void dropInput() {
+        input.release();
+        count(0);
+    }
+
+    private void count(int bytes) {
+        if (bytes != countedBytes) {
+            readBuffers.add(bytes - countedBytes);
+            countedBytes = bytes;
         }
     }
 
@@ -268,7 +275,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
                 channel.read();
             }
         }
-        countInput();
+        keepInput();
     }
 
     private long undecodedBytes() {
