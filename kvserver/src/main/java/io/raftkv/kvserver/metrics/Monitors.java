@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.metrics;
 
 import io.raftkv.kvserver.command.PlainDatabases;
+import io.raftkv.ledger.Account;
 import io.raftkv.protocol.PasswordArguments;
 import io.raftkv.resp.ClientFields;
 import io.raftkv.resp.CommandSpec;
@@ -9,9 +10,12 @@ import io.raftkv.resp.RespValue;
 import java.net.UnixDomainSocketAddress;
 import java.time.Clock;
 import java.time.Instant;
-import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Sends all received commands to the connections that have sent MONITOR. A connection that does not read them is closed. Commands of
@@ -25,21 +29,33 @@ public final class Monitors {
 
     private static final int MAX_ARGS = 128;
 
-    private final List<RespConnection> watching = new CopyOnWriteArrayList<>();
+    /** So much memory of lines may always wait for the loop of one connection. */
+    private static final int ALWAYS_WAITING_BYTES = 256 * 1024;
+    /** The task that carries a line. */
+    private static final int TASK_BYTES = 64;
+
+    private static final Logger LOG = LoggerFactory.getLogger(Monitors.class);
+
+    private final Account account;
+    private final Map<RespConnection, Watcher> watching = new ConcurrentHashMap<>();
     private volatile boolean isWatched;
+
+    /** @param account counts the lines that wait for the loops of their receivers */
+    public Monitors(Account account) {
+        this.account = account;
+    }
 
     /** Lets a connection receive all commands from now on. */
     public synchronized void add(RespConnection connection) {
-        if (!watching.contains(connection)) {
-            watching.add(connection);
-            isWatched = true;
-        }
+        watching.computeIfAbsent(connection, Watcher::new);
+        isWatched = true;
     }
 
-    /** Must be called when a connection ends. */
-    public synchronized void remove(RespConnection connection) {
-        watching.remove(connection);
+    /** Must be called when a connection ends. Returns whether it had sent MONITOR. */
+    public synchronized boolean remove(RespConnection connection) {
+        boolean wasWatching = watching.remove(connection) != null;
         isWatched = !watching.isEmpty();
+        return wasWatching;
     }
 
     /** Returns whether a connection has sent MONITOR. */
@@ -101,7 +117,42 @@ public final class Monitors {
             line.append(" ... (").append(shown.length - MAX_ARGS).append(" more arguments)");
         }
         RespValue message = RespValue.simple(line.toString());
-        watching.forEach(receiver -> receiver.sendBetweenReplies(message));
+        watching.values().forEach(watcher -> watcher.send(message));
+    }
+
+    /** A connection from its MONITOR to its end or RESET. */
+    private final class Watcher {
+        private final RespConnection connection;
+        private final AtomicLong waitingBytes = new AtomicLong();
+
+        Watcher(RespConnection connection) {
+            this.connection = connection;
+        }
+
+        void send(RespValue line) {
+            long bytes = TASK_BYTES + line.heapBytes();
+            if (waitingBytes.get() > ALWAYS_WAITING_BYTES && !account.hasRoomFor(bytes)) {
+                disconnect();
+                return;
+            }
+            waitingBytes.addAndGet(bytes);
+            account.add(bytes);
+            // A task also on the connection's own loop, so that the line overtakes no earlier one.
+            connection.runOnLoop(() -> {
+                waitingBytes.addAndGet(-bytes);
+                account.release(bytes);
+                if (watching.get(connection) == this) { // After RESET, the client would take the line for a reply.
+                    connection.sendBetweenReplies(line);
+                }
+            });
+        }
+
+        private void disconnect() {
+            if (remove(connection)) {
+                LOG.warn("{}: closing, because there is no memory for its lines of MONITOR", connection);
+                connection.runOnLoop(connection::close);
+            }
+        }
     }
 
     /** Writes an argument in quotes, as redis-cli does. */

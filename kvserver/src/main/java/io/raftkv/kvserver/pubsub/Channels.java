@@ -12,34 +12,34 @@ import java.util.function.BiConsumer;
  * <p>Threads: any.
  */
 final class Channels {
-    private static final Subscriptions[] NONE = {};
+    private static final Subscription[] NONE = {};
 
-    private final ConcurrentHashMap<Bytes, Subscriptions[]> subscribers = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<Bytes, Subscription[]> subscribers = new ConcurrentHashMap<>();
 
-    void add(Bytes name, Subscriptions client) {
-        subscribers.merge(name, new Subscriptions[] {client}, (before, one) -> {
-            Subscriptions[] more = Arrays.copyOf(before, before.length + 1);
-            more[before.length] = client;
+    void add(Bytes name, Subscription subscription) {
+        subscribers.merge(name, new Subscription[] {subscription}, (before, one) -> {
+            Subscription[] more = Arrays.copyOf(before, before.length + 1);
+            more[before.length] = subscription;
             return more;
         });
     }
 
-    void remove(Bytes name, Subscriptions client) {
+    void remove(Bytes name, Subscription subscription) {
         subscribers.computeIfPresent(name, (key, before) -> {
-            int at = Arrays.asList(before).indexOf(client);
+            int at = Arrays.asList(before).indexOf(subscription);
             if (at < 0) {
                 return before;
             } else if (before.length == 1) {
                 return null;
             }
-            Subscriptions[] fewer = Arrays.copyOf(before, before.length - 1);
+            Subscription[] fewer = Arrays.copyOf(before, before.length - 1);
             System.arraycopy(before, at + 1, fewer, at, fewer.length - at);
             return fewer;
         });
     }
 
     /** Returns the subscribers of a name. The caller must not change the array. */
-    Subscriptions[] of(Bytes name) {
+    Subscription[] of(Bytes name) {
         return subscribers.getOrDefault(name, NONE);
     }
 
@@ -47,7 +47,7 @@ final class Channels {
         return subscribers.keySet();
     }
 
-    void forEach(BiConsumer<Bytes, Subscriptions[]> visitor) {
+    void forEach(BiConsumer<Bytes, Subscription[]> visitor) {
         subscribers.forEach(visitor);
     }
 

@@ -102,35 +102,66 @@ public final class PubSub {
     public int subscribe(Subscriptions client, Kind kind, Bytes name) {
         synchronized (client) { // Both places must agree, also if the shard moves or the connection ends now.
             boolean wasEmpty = client.isEmpty();
-            if (client.add(kind, name)) {
+            Subscription added = client.add(kind, name);
+            if (added != null) {
                 subscribers.addAndGet(wasEmpty ? 1 : 0);
                 account.add(bytesOf(name));
-                registry(client.isPlain(), kind).add(name, client);
+                registry(client.isPlain(), kind).add(name, added);
                 subscriptions.addAndGet(kind == Kind.SHARD_CHANNEL ? 0 : 1);
             }
             return client.count(kind);
         }
     }
 
-    /** Returns whether the client had the subscription. */
-    public boolean unsubscribe(Subscriptions client, Kind kind, Bytes name) {
-        synchronized (client) {
-            boolean isRemoved = client.remove(kind, name);
-            if (isRemoved) {
-                subscribers.addAndGet(client.isEmpty() ? -1 : 0);
-                account.release(bytesOf(name));
-                registry(client.isPlain(), kind).remove(name, client);
-                subscriptions.addAndGet(kind == Kind.SHARD_CHANNEL ? 0 : -1);
+    /**
+     * Ends subscriptions of a client. It gets the messages that were published before, and then a confirmation for each name.
+     *
+     * @param then runs after that, on the loop of the connection
+     */
+    public void unsubscribe(Subscriptions client, Kind kind, List<Bytes> names, Runnable then) {
+        names.forEach(name -> withdraw(kind, name, client.find(kind, name)));
+        afterMessages(client.connection(), () -> {
+            for (Bytes name : names) {
+                end(client, kind, name);
+                client.confirmEnd(kind, name);
             }
-            return isRemoved;
+            if (names.isEmpty()) {
+                client.confirmEnd(kind, null);
+            }
+            then.run();
+        });
+    }
+
+    /** See {@link Broadcaster#afterMessages}. */
+    public void afterMessages(RespConnection connection, Runnable task) {
+        broadcaster.afterMessages(connection, task);
+    }
+
+    /** Sends no further message to a subscription. Those on their way still arrive. */
+    private void withdraw(Kind kind, Bytes name, @Nullable Subscription subscription) {
+        if (subscription != null) {
+            registry(subscription.client.isPlain(), kind).remove(name, subscription);
         }
     }
 
-    /** Ends all subscriptions of a client. */
+    /** Threads: the loop of the connection. */
+    private void end(Subscriptions client, Kind kind, Bytes name) {
+        synchronized (client) {
+            Subscription ended = client.remove(kind, name);
+            if (ended != null) {
+                subscribers.addAndGet(client.isEmpty() ? -1 : 0);
+                account.release(bytesOf(name));
+                withdraw(kind, name, ended);
+                subscriptions.addAndGet(kind == Kind.SHARD_CHANNEL ? 0 : -1);
+            }
+        }
+    }
+
+    /** Ends all subscriptions of a client at once, without confirmations. Threads: the loop of the connection. */
     public void unsubscribeAll(Subscriptions client) {
         if (!client.isEmpty()) {
             for (Kind kind : Kind.values()) {
-                client.names(kind).forEach(name -> unsubscribe(client, kind, name));
+                client.names(kind).forEach(name -> end(client, kind, name));
             }
         }
     }
@@ -147,15 +178,23 @@ public final class PubSub {
      * Redis when a slot moves, and subscribe at the new leader.
      */
     public void leaveSlots(IntPredicate isLeft) {
-        shardChannels.forEach((name, clients) -> {
+        shardChannels.forEach((name, ofName) -> {
             if (isLeft.test(KeySlot.of(name.toArray()))) {
-                for (Subscriptions client : clients) {
-                    if (unsubscribe(client, Kind.SHARD_CHANNEL, name)) {
-                        client.confirmEnd(Kind.SHARD_CHANNEL, name);
-                    }
-                }
+                Arrays.stream(ofName).forEach(subscription -> leave(name, subscription));
             }
         });
+    }
+
+    private void leave(Bytes name, Subscription subscription) {
+        Subscriptions client = subscription.client;
+        shardChannels.remove(name, subscription);
+        Runnable notice = () -> {
+            if (subscription.isActive()) {
+                end(client, Kind.SHARD_CHANNEL, name);
+                client.confirmEnd(Kind.SHARD_CHANNEL, name);
+            }
+        };
+        afterMessages(client.connection(), () -> client.afterConfirmations(notice));
     }
 
     /** Sends a message of a client to the subscribers of a channel and of matching patterns. Clients trust the channels of Sentinel, so
@@ -197,7 +236,7 @@ public final class PubSub {
         }
         try (Broadcaster.Series series = broadcaster.series(publisher)) {
             for (Bytes pattern : matching) {
-                Subscriptions[] receivers = filtered(patterns.of(pattern), skipsPlain);
+                Subscription[] receivers = filtered(patterns.of(pattern), skipsPlain);
                 if (receivers.length > 0
                         && !series.send(receivers, PATTERN_MESSAGE, pattern.toArray(), channel, message)) {
                     behind.count();
@@ -208,9 +247,11 @@ public final class PubSub {
         return count;
     }
 
-    private static Subscriptions[] filtered(Subscriptions[] receivers, boolean skipsPlain) {
+    private static Subscription[] filtered(Subscription[] receivers, boolean skipsPlain) {
         return skipsPlain
-                ? Arrays.stream(receivers).filter(client -> !client.isPlain()).toArray(Subscriptions[]::new)
+                ? Arrays.stream(receivers)
+                        .filter(receiver -> !receiver.client.isPlain())
+                        .toArray(Subscription[]::new)
                 : receivers;
     }
 
@@ -224,7 +265,7 @@ public final class PubSub {
         return send(plainShardChannels.of(Bytes.wrap(channel)), publisher, SHARD_MESSAGE, channel, message);
     }
 
-    private int send(Subscriptions[] receivers, @Nullable RespConnection publisher, byte[]... items) {
+    private int send(Subscription[] receivers, @Nullable RespConnection publisher, byte[]... items) {
         if (receivers.length > 0 && !broadcaster.send(receivers, publisher, items)) {
             behind.count();
         }

@@ -1,22 +1,21 @@
 package io.raftkv.kvserver.pubsub;
 
 import io.raftkv.raft.Bytes;
-import io.raftkv.resp.Broadcaster;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.util.EnumMap;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The channels and patterns of one client.
  *
- * <p>Threads: any. The loop of the connection changes them; the loop of a shard also adds and removes the channels of this shard.
+ * <p>Threads: any. The loop of the connection changes them; the loop of a shard also adds the channels of this shard.
  */
-public final class Subscriptions implements Broadcaster.Receiver {
+public final class Subscriptions {
     /** What a client can subscribe to. */
     public enum Kind {
         CHANNEL("subscribe"),
@@ -35,9 +34,11 @@ public final class Subscriptions implements Broadcaster.Receiver {
 
     private final RespConnection connection;
     private final boolean isPlain;
-    private final Map<Kind, Set<Bytes>> names = new EnumMap<>(Kind.class);
+    private final Map<Kind, Map<Bytes, Subscription>> names = new EnumMap<>(Kind.class);
     private volatile int count;
     private boolean closed;
+    /** Completes when the client has the reply to its last SSUBSCRIBE. Threads: the loop of the connection. */
+    private @Nullable CompletableFuture<?> confirmed;
 
     /** @param isPlain whether the client has no cluster support */
     Subscriptions(RespConnection connection, boolean isPlain) {
@@ -50,7 +51,6 @@ public final class Subscriptions implements Broadcaster.Receiver {
         return isPlain;
     }
 
-    @Override
     public RespConnection connection() {
         return connection;
     }
@@ -62,22 +62,33 @@ public final class Subscriptions implements Broadcaster.Receiver {
 
     /** Returns the names of one kind, in the order of their subscription. */
     public synchronized List<Bytes> names(Kind kind) {
-        return List.copyOf(names.getOrDefault(kind, Set.of()));
+        return List.copyOf(names.getOrDefault(kind, Map.of()).keySet());
     }
 
-    /** Returns whether the name was added. It is not if the connection is closed. */
-    synchronized boolean add(Kind kind, Bytes name) {
-        boolean isNew = !closed
-                && names.computeIfAbsent(kind, k -> new LinkedHashSet<>()).add(name);
-        count += isNew ? 1 : 0;
-        return isNew;
+    synchronized @Nullable Subscription find(Kind kind, Bytes name) {
+        return names.getOrDefault(kind, Map.of()).get(name);
     }
 
-    synchronized boolean remove(Kind kind, Bytes name) {
-        Set<Bytes> ofKind = names.get(kind);
-        boolean existed = ofKind != null && ofKind.remove(name);
-        count -= existed ? 1 : 0;
-        return existed;
+    /** Returns the new subscription; null if the client has it already, or its connection is closed. */
+    synchronized @Nullable Subscription add(Kind kind, Bytes name) {
+        if (closed || find(kind, name) != null) {
+            return null;
+        }
+        Subscription added = new Subscription(this);
+        names.computeIfAbsent(kind, k -> new LinkedHashMap<>()).put(name, added);
+        count++;
+        return added;
+    }
+
+    /** Returns the subscription that has ended, or null. */
+    synchronized @Nullable Subscription remove(Kind kind, Bytes name) {
+        Map<Bytes, Subscription> ofKind = names.get(kind);
+        Subscription removed = ofKind == null ? null : ofKind.remove(name);
+        if (removed != null) {
+            removed.end();
+            count--;
+        }
+        return removed;
     }
 
     /** Refuses all later names. */
@@ -87,7 +98,7 @@ public final class Subscriptions implements Broadcaster.Receiver {
 
     /** Returns the number that clients get with each confirmation: channels and patterns count together, channels of shards alone. */
     synchronized int count(Kind kind) {
-        int shardChannels = names.getOrDefault(Kind.SHARD_CHANNEL, Set.of()).size();
+        int shardChannels = names.getOrDefault(Kind.SHARD_CHANNEL, Map.of()).size();
         return kind == Kind.SHARD_CHANNEL ? shardChannels : count - shardChannels;
     }
 
@@ -96,9 +107,23 @@ public final class Subscriptions implements Broadcaster.Receiver {
         connection.message(notice(kind.subscribed, name, newCount));
     }
 
+    /** Notes that a shard adds subscriptions, and that the client has their confirmations when {@code reply} completes. */
+    public void awaitConfirmations(CompletableFuture<?> reply) {
+        confirmed = reply;
+    }
+
+    /** Runs a task as soon as the client knows of all its subscriptions. */
+    void afterConfirmations(Runnable task) {
+        if (confirmed == null) {
+            task.run();
+        } else {
+            confirmed.thenRun(task);
+        }
+    }
+
     /** Confirms the end of a subscription, or that there was none if {@code name} is null. */
-    public void confirmEnd(Kind kind, @Nullable Bytes name) {
-        connection.message(notice(kind.unsubscribed, name, count(kind)));
+    void confirmEnd(Kind kind, @Nullable Bytes name) {
+        connection.messageBehindReplies(notice(kind.unsubscribed, name, count(kind)));
     }
 
     private static RespValue.Push notice(String word, @Nullable Bytes name, int newCount) {

@@ -171,26 +171,33 @@ public final class TrackedClient {
         if (now == null || receiver == null || keys != null && keys.isEmpty()) {
             return;
         }
-        if (now.redirect != 0) {
-            Subscriptions other = clients.apply(now.redirect);
-            if (other == null) {
-                hasBrokenRedirect = true;
-                if (receiver.connection().protocol() == 3) {
-                    receiver.connection()
-                            .message(RespValue.push("tracking-redir-broken", RespValue.integer(now.redirect)));
-                }
-                return;
-            }
-            receiver = other;
+        Subscriptions target = now.redirect == 0 ? receiver : clients.apply(now.redirect);
+        if (target == null) {
+            hasBrokenRedirect = true;
+            send(receiver, RespValue.push("tracking-redir-broken", RespValue.integer(now.redirect)), false);
+            return;
         }
         RespValue value = keys == null
                 ? RespValue.nil()
                 : RespValue.array(
                         keys.stream().map(key -> RespValue.bulk(key.bytes())).toList());
-        if (receiver.connection().protocol() == 3) {
-            receiver.connection().messageBehindReplies(RespValue.push("invalidate", value));
-        } else if (now.redirect != 0 && !receiver.isEmpty()) {
-            receiver.connection().message(RespValue.push("message", RespValue.bulk(CHANNEL), value));
+        send(target, RespValue.push("invalidate", value), now.redirect != 0);
+    }
+
+    /**
+     * Sends a message in the form that the receiver expects. That is decided on its loop, because it can change until then.
+     *
+     * @param reachesSubscriber whether a subscriber with protocol 2 gets the message too
+     */
+    private static void send(Subscriptions receiver, RespValue.Push message, boolean reachesSubscriber) {
+        RespConnection connection = receiver.connection();
+        if (!connection.eventLoop().inEventLoop()) {
+            connection.runOnLoop(() -> send(receiver, message, reachesSubscriber));
+        } else if (connection.protocol() == 3) {
+            connection.messageBehindReplies(message);
+        } else if (reachesSubscriber && !receiver.isEmpty()) {
+            connection.message(RespValue.push(
+                    "message", RespValue.bulk(CHANNEL), message.items().get(1)));
         }
     }
 }

@@ -89,7 +89,7 @@ public final class ServerMemory {
     public final Account transactions;
 
     public final Account subscriptions;
-    /** Published messages on their way to other servers. */
+    /** Published messages on their way to other servers, and lines of MONITOR on their way to other loops. */
     public final Account messages;
     /** The keys that clients with caches have read. */
     public final Account tracking;

@@ -25,6 +25,7 @@ import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,14 +78,31 @@ public final class PubSubCommands {
         Handlers.add(rows, "psubscribe", subscribe(Kind.PATTERN));
         Handlers.add(rows, "unsubscribe", unsubscribe(Kind.CHANNEL));
         Handlers.add(rows, "punsubscribe", unsubscribe(Kind.PATTERN));
-        Handlers.add(rows, "ping", (connection, args, reply) -> {
-            RespValue pong = pong(connection, args);
-            if (pong == null) {
-                ConnectionCommands.ping(connection, args, reply);
-            } else {
-                reply.send(pong);
-            }
-        });
+        Handlers.add(rows, "ping", this::ping);
+    }
+
+    /** Clients send PING to learn that they have got all earlier messages, or lines of MONITOR. */
+    private void ping(RespConnection connection, byte[][] args, Reply reply) {
+        ClientState client = ClientState.of(connection);
+        if (args.length > 2 || !client.receivesMessages() && !client.isMonitor) {
+            ConnectionCommands.ping(connection, args, reply);
+        } else {
+            pubsub.afterMessages(connection, () -> reply.inOrder(() -> pong(connection, args, reply)));
+        }
+    }
+
+    private static void pong(RespConnection connection, byte[][] args, Reply reply) {
+        if (isOnlyListening(connection)) {
+            reply.send(RespValue.array(
+                    RespValue.bulk("pong"), args.length == 1 ? RespValue.bulk("") : RespValue.bulk(args[1])));
+        } else {
+            ConnectionCommands.ping(connection, args, reply);
+        }
+    }
+
+    /** Returns whether a client with protocol 2 has subscriptions. */
+    private static boolean isOnlyListening(RespConnection connection) {
+        return connection.protocol() == 2 && !subscriptionsOf(connection).isEmpty();
     }
 
     private static Subscriptions subscriptionsOf(RespConnection connection) {
@@ -94,7 +112,7 @@ public final class PubSubCommands {
     /** Returns the error for a command that the client may not send now, or null. */
     @Nullable
     public String refusal(RespConnection connection, CommandTable rows, byte[][] args) {
-        if (connection.protocol() != 2 || subscriptionsOf(connection).isEmpty()) {
+        if (!isOnlyListening(connection)) {
             return null;
         }
         CommandSpec command = rows.find(args);
@@ -103,26 +121,6 @@ public final class PubSubCommands {
         }
         return "ERR Can't execute '" + command.name()
                 + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context";
-    }
-
-    /** Returns the reply to PING for a client with protocol 2 that has subscriptions, or null. */
-    private static @Nullable RespValue pong(RespConnection connection, byte[][] args) {
-        if (connection.protocol() != 2 || subscriptionsOf(connection).isEmpty() || args.length > 2) {
-            return null;
-        }
-        return RespValue.array(RespValue.bulk("pong"), args.length == 1 ? RespValue.bulk("") : RespValue.bulk(args[1]));
-    }
-
-    /** Runs a task after all earlier commands have their reply, and before any later one is executed. */
-    private static void alone(RespConnection connection, Reply reply, Runnable task) {
-        connection.pauseInput();
-        reply.inOrder(() -> {
-            try {
-                task.run();
-            } finally {
-                connection.resumeInput();
-            }
-        });
     }
 
     private static List<Bytes> names(byte[][] args) {
@@ -134,7 +132,7 @@ public final class PubSubCommands {
     }
 
     CommandHandler subscribe(Kind kind) {
-        return (connection, args, reply) -> alone(connection, reply, () -> {
+        return (connection, args, reply) -> reply.alone(() -> {
             List<Bytes> names = names(args);
 
             Subscriptions client = subscriptionsOf(connection);
@@ -146,17 +144,13 @@ public final class PubSubCommands {
     }
 
     private CommandHandler unsubscribe(Kind kind) {
-        return (connection, args, reply) -> alone(connection, reply, () -> {
+        return (connection, args, reply) -> reply.alone(() -> {
             Subscriptions client = subscriptionsOf(connection);
-            List<Bytes> names = args.length > 1 ? names(args) : client.names(kind);
-            for (Bytes name : names) {
-                pubsub.unsubscribe(client, kind, name);
-                client.confirmEnd(kind, name);
-            }
-            if (names.isEmpty()) {
-                client.confirmEnd(kind, null);
-            }
-            reply.none();
+            connection.pauseInput();
+            pubsub.unsubscribe(client, kind, args.length > 1 ? names(args) : client.names(kind), () -> {
+                reply.none();
+                connection.resumeInput();
+            });
         });
     }
 
@@ -169,11 +163,14 @@ public final class PubSubCommands {
 
     /** Subscribes by a read of the shard. So only the leader accepts it, and the client waits during an election. */
     private void subscribeInShard(RespConnection connection, byte[][] args, Reply reply) {
-        alone(connection, reply, () -> {
+        reply.alone(() -> {
             List<Bytes> names = names(args);
 
             Subscriptions client = subscriptionsOf(connection);
             int[] counts = new int[names.size()];
+            CompletableFuture<?> confirmed = new CompletableFuture<>();
+            client.awaitConfirmations(confirmed);
+            reply.holdMessages(); // They can arrive before the reply of the shard.
             Reply confirmations = new ForwardedReply(reply) {
                 @Override
                 public void send(RespValue value) {
@@ -185,6 +182,7 @@ public final class PubSubCommands {
                         }
                         reply.none();
                     }
+                    confirmed.complete(null);
                 }
             };
             onLeader(args, confirmations, group -> {

@@ -48,7 +48,7 @@ public final class KvHandler implements RespHandler {
     private static final byte[] READ_SETTINGS = "RKV.SETTINGS".getBytes(StandardCharsets.US_ASCII);
 
     private final CommandStatistics statistics = new CommandStatistics();
-    private final Monitors monitors = new Monitors();
+    private final Monitors monitors;
     private final ClientPause pause = new ClientPause(this::execute);
     private final ServerMemory memory;
     private final OrderGate gates;
@@ -79,6 +79,7 @@ public final class KvHandler implements RespHandler {
                 PlainDatabases.forRights(ClientState.of(connection).nextDatabase()));
         gate.onChange(KvHandler::rightsChanged);
         memory = shards.memory;
+        monitors = new Monitors(memory.messages);
         skipped = new SkippedWrites(shards);
         gates = new OrderGate(new MemoryGate(memory, () -> shards.table.groups().size(), this::executeNow));
         activity = new ServerActivity(statistics, shards.memory);

@@ -275,10 +275,13 @@ public final class ToolCommands {
         });
         gate.authenticate(connections);
         rows.register(connections);
-        Handlers.add(rows, "monitor", (connection, args, reply) -> {
-            reply.ok();
-            ClientState.of(connection).isMonitor = true;
-            monitors.add(connection);
-        });
+        Handlers.add(
+                rows,
+                "monitor",
+                (connection, args, reply) -> reply.alone(() -> {
+                    ClientState.of(connection).isMonitor = true;
+                    monitors.add(connection);
+                    reply.ok();
+                }));
     }
 }

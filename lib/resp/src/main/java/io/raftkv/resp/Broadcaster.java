@@ -37,6 +37,11 @@ public final class Broadcaster {
     /** Has a connection that gets messages. */
     public interface Receiver {
         RespConnection connection();
+
+        /** Returns whether the client still wants the messages that are on their way. Threads: the loop of the connection. */
+        default boolean isActive() {
+            return true;
+        }
     }
 
     /**
@@ -51,6 +56,19 @@ public final class Broadcaster {
         try (Series series = new Series(publisher)) {
             return series.send(receivers, items);
         }
+    }
+
+    /** Runs a task on the loop of a connection, after all messages and tasks that were sent to this loop before. */
+    public void afterMessages(RespConnection connection, Runnable task) {
+        connection.runOnLoop(() -> {
+            Lane lane = lanes.get(connection.eventLoop());
+            Delivery last = lane == null ? null : lane.queue.peekLast();
+            if (last == null) {
+                task.run();
+            } else {
+                last.atEnd.add(() -> connection.runOnLoop(task));
+            }
+        });
     }
 
     /** Begins messages that end with the same array, such as those for all patterns that match a channel. They share its bytes. */
@@ -122,7 +140,7 @@ public final class Broadcaster {
 
         final Receiver[] receivers;
         final List<SharedMessage> messages = new ArrayList<>(1);
-        final List<RespConnection> paused = new ArrayList<>(0);
+        final List<Runnable> atEnd = new ArrayList<>(0);
         long cost;
         private int next;
 
@@ -138,7 +156,7 @@ public final class Broadcaster {
                 return false;
             }
             messages.addAll(later.messages);
-            paused.addAll(later.paused);
+            atEnd.addAll(later.atEnd);
             cost += later.cost;
             return true;
         }
@@ -147,9 +165,10 @@ public final class Broadcaster {
         int run(EventLoop loop, int most) {
             int count = 0;
             while (next < receivers.length && count < most) {
-                ServerConnection receiver = (ServerConnection) receivers[next++].connection();
-                if (receiver.eventLoop() == loop) {
-                    messages.forEach(receiver::deliver);
+                Receiver receiver = receivers[next++];
+                ServerConnection connection = (ServerConnection) receiver.connection();
+                if (connection.eventLoop() == loop && receiver.isActive()) {
+                    messages.forEach(connection::deliver);
                     count++;
                 }
             }
@@ -162,7 +181,7 @@ public final class Broadcaster {
 
         void end() {
             messages.forEach(SharedMessage::release);
-            paused.forEach(RespConnection::resumeInput);
+            atEnd.forEach(Runnable::run);
         }
     }
 
@@ -188,7 +207,7 @@ public final class Broadcaster {
             account.add(delivery.cost);
             delivery.messages.forEach(SharedMessage::retain);
             if (all > BEHIND && publisher != null) {
-                delivery.paused.add(publisher);
+                delivery.atEnd.add(publisher::resumeInput);
                 publisher.pauseInput();
             }
             if (loop.inEventLoop()) {

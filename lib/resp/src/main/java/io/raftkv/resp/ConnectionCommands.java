@@ -45,14 +45,24 @@ public final class ConnectionCommands {
      */
     public ConnectionCommands(Map<String, String> helloExtra) {
         this.helloExtra = new LinkedHashMap<>(helloExtra);
-        add("hello", -1, "Returns facts about the server and sets the protocol version.", this::hello, FIRST_FLAGS);
+        add(
+                "hello",
+                -1,
+                "Returns facts about the server and sets the protocol version.",
+                alone(this::hello),
+                FIRST_FLAGS);
         add("auth", -2, "Logs in as a user.", this::auth, FIRST_FLAGS);
         add("ping", -1, "Returns PONG, or its argument.", ConnectionCommands::ping, "fast");
         add("echo", 2, "Returns its argument.", (c, args, reply) -> reply.bulk(args[1]), "fast", "loading", "stale");
         add("select", 2, "Selects database 0. There are no others.", this::select, "fast", "loading", "stale");
         add("quit", -1, "Closes the connection.", ConnectionCommands::quit, FIRST_FLAGS);
-        add("reset", 1, "Resets name and protocol version of the connection.", this::reset, FIRST_FLAGS);
+        add("reset", 1, "Resets name and protocol version of the connection.", alone(this::reset), FIRST_FLAGS);
         rows.put("client", new CommandRow(client.table().spec(), client.table()));
+    }
+
+    /** The replies to earlier commands must be written with the protocol that they were sent with. */
+    private static CommandHandler alone(CommandHandler handler) {
+        return (connection, args, reply) -> reply.alone(() -> handler.command(connection, args, reply));
     }
 
     private void add(String name, int arity, String summary, CommandHandler handler, String... flags) {

@@ -128,6 +128,22 @@ public interface Reply {
     }
 
     /**
+     * Like {@link #inOrder}, and no later command is executed before the task. For commands that change what the connection receives.
+     * Threads: as {@link #expect}.
+     */
+    default void alone(Runnable task) {
+        RespConnection connection = connection();
+        connection.pauseInput();
+        inOrder(() -> {
+            try {
+                task.run();
+            } finally {
+                connection.resumeInput();
+            }
+        });
+    }
+
+    /**
      * Ends the command without a reply, because {@link RespConnection#message messages} take its place. Allowed only within
      * {@link #inOrder}.
      */

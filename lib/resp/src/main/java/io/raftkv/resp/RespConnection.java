@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threads: the connection's event loop. {@link #id}, {@link #protocol}, {@link #name}, {@link #push},
  * {@link #message}, {@link #messageBehindReplies}, {@link #sendBetweenReplies}, {@link #close}, {@link #closeAfterReplies},
- * {@link #pauseInput}, {@link #resumeInput}, {@link #eventLoop},
+ * {@link #pauseInput}, {@link #resumeInput}, {@link #eventLoop}, {@link #runOnLoop},
  * {@link #remoteAddress} and {@link #peers}: any thread.
  */
 public interface RespConnection {
@@ -151,6 +151,11 @@ public interface RespConnection {
     default void setUser(@Nullable ConnectionUser user) {}
 
     EventLoop eventLoop();
+
+    /** Runs a task on the loop, behind all tasks that wait there. */
+    default void runOnLoop(Runnable task) {
+        eventLoop().execute(task);
+    }
 
     SocketAddress remoteAddress();
 

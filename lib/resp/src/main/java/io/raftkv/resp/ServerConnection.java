@@ -268,8 +268,8 @@ final class ServerConnection implements RespConnection {
     /** Closes the connection, because there is no memory for the rest of its input. */
     void refuseInput(long waitingBytes) {
         LOG.warn(
-                "{}: closed, because {} bytes of its commands wait, and the"
-                        + " memory for clients (maxmemory-clients) is used up; send shorter pipelines, or raise -Xmx",
+                "{}: closed, because {} bytes of its commands wait, and the memory for clients (maxmemory-clients) is"
+                        + " used up; send shorter pipelines, or raise -Xmx",
                 this,
                 waitingBytes);
         memory.releaseInput(memory.keptInput()); // At once, so that other pipelines continue.
@@ -400,8 +400,8 @@ final class ServerConnection implements RespConnection {
         }
     }
 
-    /** Runs a task of another thread on the loop. */
-    void runOnLoop(Runnable task) {
+    @Override
+    public void runOnLoop(Runnable task) {
         submit(task, eventLoop());
     }
 

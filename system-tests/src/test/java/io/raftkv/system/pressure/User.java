@@ -26,7 +26,7 @@ enum User {
     TRACKING(Holders::tracking, "tracking"),
     SUBSCRIPTIONS(Holders::subscriptions, "subscriptions"),
     STUCK_SUBSCRIBERS(Holders::stuckSubscribers, "clients plain-clients messages"),
-    STUCK_MONITORS(Holders::stuckMonitors, "clients plain-clients"),
+    STUCK_MONITORS(Holders::stuckMonitors, "clients plain-clients messages"),
     STUCK_READERS(Holders::stuckReaders, "clients plain-clients held-requests"),
     LARGE_READS(Holders::largeReads, "clients plain-clients page-cache"),
     CONNECTIONS(Holders::connections, "connections"),
