@@ -196,7 +196,7 @@ public final class TrackedClient {
         } else if (connection.protocol() == 3) {
             connection.messageBehindReplies(message);
         } else if (reachesSubscriber && !receiver.isEmpty()) {
-            connection.message(RespValue.push(
+            connection.messageBehindReplies(RespValue.push(
                     "message", RespValue.bulk(CHANNEL), message.items().get(1)));
         }
     }

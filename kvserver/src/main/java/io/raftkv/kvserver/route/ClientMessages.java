@@ -102,6 +102,11 @@ public final class ClientMessages {
         return port == Port.SENTINEL ? ofSentinel : pubsub;
     }
 
+    /** See {@link PubSub#afterMessages}. */
+    public void afterMessages(RespConnection connection, Runnable task) {
+        pubsubOf(ClientState.of(connection).port).afterMessages(connection, task);
+    }
+
     public ChangeNotifier notifier() {
         return notifier;
     }

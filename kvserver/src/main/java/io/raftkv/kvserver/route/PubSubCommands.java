@@ -78,31 +78,14 @@ public final class PubSubCommands {
         Handlers.add(rows, "psubscribe", subscribe(Kind.PATTERN));
         Handlers.add(rows, "unsubscribe", unsubscribe(Kind.CHANNEL));
         Handlers.add(rows, "punsubscribe", unsubscribe(Kind.PATTERN));
-        Handlers.add(rows, "ping", this::ping);
-    }
-
-    /** Clients send PING to learn that they have got all earlier messages, or lines of MONITOR. */
-    private void ping(RespConnection connection, byte[][] args, Reply reply) {
-        ClientState client = ClientState.of(connection);
-        if (args.length > 2 || !client.receivesMessages() && !client.isMonitor) {
-            ConnectionCommands.ping(connection, args, reply);
-        } else {
-            pubsub.afterMessages(connection, () -> reply.inOrder(() -> pong(connection, args, reply)));
-        }
-    }
-
-    private static void pong(RespConnection connection, byte[][] args, Reply reply) {
-        if (isOnlyListening(connection)) {
-            reply.send(RespValue.array(
-                    RespValue.bulk("pong"), args.length == 1 ? RespValue.bulk("") : RespValue.bulk(args[1])));
-        } else {
-            ConnectionCommands.ping(connection, args, reply);
-        }
-    }
-
-    /** Returns whether a client with protocol 2 has subscriptions. */
-    private static boolean isOnlyListening(RespConnection connection) {
-        return connection.protocol() == 2 && !subscriptionsOf(connection).isEmpty();
+        Handlers.add(rows, "ping", (connection, args, reply) -> {
+            RespValue pong = pong(connection, args);
+            if (pong == null) {
+                ConnectionCommands.ping(connection, args, reply);
+            } else {
+                reply.send(pong);
+            }
+        });
     }
 
     private static Subscriptions subscriptionsOf(RespConnection connection) {
@@ -112,7 +95,7 @@ public final class PubSubCommands {
     /** Returns the error for a command that the client may not send now, or null. */
     @Nullable
     public String refusal(RespConnection connection, CommandTable rows, byte[][] args) {
-        if (!isOnlyListening(connection)) {
+        if (connection.protocol() != 2 || subscriptionsOf(connection).isEmpty()) {
             return null;
         }
         CommandSpec command = rows.find(args);
@@ -121,6 +104,14 @@ public final class PubSubCommands {
         }
         return "ERR Can't execute '" + command.name()
                 + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context";
+    }
+
+    /** Returns the reply to PING for a client with protocol 2 that has subscriptions, or null. */
+    private static @Nullable RespValue pong(RespConnection connection, byte[][] args) {
+        if (connection.protocol() != 2 || subscriptionsOf(connection).isEmpty() || args.length > 2) {
+            return null;
+        }
+        return RespValue.array(RespValue.bulk("pong"), args.length == 1 ? RespValue.bulk("") : RespValue.bulk(args[1]));
     }
 
     private static List<Bytes> names(byte[][] args) {

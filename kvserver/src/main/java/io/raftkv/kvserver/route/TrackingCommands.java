@@ -42,7 +42,12 @@ final class TrackingCommands {
         return client == null ? null : client.options();
     }
 
+    /** The earlier commands of a pipeline keep the options that they were sent with. */
     void tracking(RespConnection connection, byte[][] args, Reply reply) {
+        reply.alone(() -> change(connection, args, reply));
+    }
+
+    private void change(RespConnection connection, byte[][] args, Reply reply) {
         try {
             Options wanted = parse(args);
             boolean isOn = CommandSpec.lowerCase(args[2]).equals("on");

@@ -81,9 +81,10 @@ public final class KvHandler implements RespHandler {
         memory = shards.memory;
         monitors = new Monitors(memory.messages);
         skipped = new SkippedWrites(shards);
-        gates = new OrderGate(new MemoryGate(memory, () -> shards.table.groups().size(), this::executeNow));
         activity = new ServerActivity(statistics, shards.memory);
         messages = new ClientMessages(shards, access.log(), statistics, monitors);
+        gates = new OrderGate(new MessageGate(
+                messages, new MemoryGate(memory, () -> shards.table.groups().size(), this::executeNow)));
         tools = new ToolCommands(shards, config, shared, statistics, activity, monitors, pause, messages, gate);
         table = shards.table;
         sharedDatabase = new SharedDatabase(table, config.operation().sharedDatabase(), values -> shared.store(values)

@@ -69,7 +69,13 @@ class MessageOrderTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"SUBSCRIBE,UNSUBSCRIBE,unsubscribe", "PSUBSCRIBE,PUNSUBSCRIBE,punsubscribe", "SUBSCRIBE,PING,PONG"})
+    @CsvSource({
+        "SUBSCRIBE,UNSUBSCRIBE,unsubscribe",
+        "PSUBSCRIBE,PUNSUBSCRIBE,punsubscribe",
+        "SUBSCRIBE,PING;QUIT,PONG",
+        "SUBSCRIBE,QUIT,OK",
+        "SUBSCRIBE,RESET,RESET"
+    })
     void aMessagePrecedesTheReplyToALaterCommand(String subscribe, String command, String reply) throws IOException {
         RawClient client = behindCrowd(subscribe);
 
@@ -78,32 +84,37 @@ class MessageOrderTest {
         assertThat(until(client, reply)).hasSize(3).element(1).asString().contains("hello");
     }
 
-    @Test
-    void noMessageFollowsReset() throws IOException {
-        RawClient client = behindCrowd("SUBSCRIBE");
-
-        send(client, "PUBLISH news hello;RESET");
-        until(client, "RESET");
-        send(client, "SUBSCRIBE other;PING");
-
-        assertThat(until(client, "pong")).noneMatch(value -> value.contains("hello"));
-    }
-
     @ParameterizedTest
-    @CsvSource({"SUBSCRIBE,PUBLISH,UNSUBSCRIBE", "SSUBSCRIBE,SPUBLISH,SUNSUBSCRIBE"})
-    void theMessagesOfABusyChannelLieBetweenTheConfirmations(String subscribe, String publish, String unsubscribe)
-            throws IOException {
+    @CsvSource({
+        "SUBSCRIBE news;UNSUBSCRIBE news,PUBLISH news hello,unsubscribe",
+        "SUBSCRIBE news;RESET,PUBLISH news hello,RESET",
+        "SSUBSCRIBE news;SUNSUBSCRIBE news,SPUBLISH news hello,unsubscribe",
+        "SSUBSCRIBE news;SUNSUBSCRIBE news,SET a 1,unsubscribe"
+    })
+    void messagesLieBetweenTheConfirmations(String commands, String cause, String lastReply) throws IOException {
         RawClient client = connect(2);
-        RawClient publisher = connect(2);
+        RawClient sender = connect(2);
+        String id = client.call("CLIENT", "ID").text();
+        assertThat(sender.call("CLIENT", "TRACKING", "ON", "BCAST", "REDIRECT", id))
+                .hasToString("+OK");
         for (int round = 0; round < ROUNDS; round++) {
-            send(publisher, (publish + " news hello;").repeat(20));
-            send(client, subscribe + " news;" + unsubscribe + " news;ECHO end");
+            send(sender, (cause + ";").repeat(20));
+            send(client, commands + ";ECHO end");
 
             List<String> values = until(client, "end");
             assertThat(values.get(0)).contains("subscribe").doesNotContain("unsubscribe");
-            assertThat(values.get(values.size() - 2)).contains("unsubscribe");
-            publisher.receive(20);
+            assertThat(values.get(values.size() - 2)).contains(lastReply);
+            sender.receive(20);
         }
+    }
+
+    @Test
+    void earlierCommandsKeepTheirOptionsOfTracking() throws IOException {
+        RawClient client = connect(3);
+
+        send(client, "SET a 1;CLIENT TRACKING ON BCAST;GET a;PING");
+
+        assertThat(until(client, "PONG")).containsExactly("+OK", "+OK", "\"1\"", "+PONG");
     }
 
     @Test

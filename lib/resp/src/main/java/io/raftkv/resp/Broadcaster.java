@@ -83,6 +83,8 @@ public final class Broadcaster {
         private final List<EventLoop> charged = new ArrayList<>();
 
         private @Nullable SharedMessage last;
+        /** The last item of that message. */
+        private byte @Nullable [] lastEnd;
 
         private Series(@Nullable RespConnection publisher) {
             this.publisher = publisher;
@@ -91,11 +93,13 @@ public final class Broadcaster {
         /** See {@link Broadcaster#send}. */
         public boolean send(Receiver[] receivers, byte[]... items) {
             ServerConnection first = (ServerConnection) receivers[0].connection();
-            SharedMessage message = last != null && last.sharesEndWith(items)
+            byte[] end = items[items.length - 1];
+            SharedMessage message = last != null && end == lastEnd && last.canShareEndWith(items)
                     ? new SharedMessage(last, items)
                     : new SharedMessage(first, items);
             close();
             last = message;
+            lastEnd = end;
             boolean isComplete = true;
             for (EventLoop loop : loopsOf(receivers)) {
                 boolean isCharged = charged.contains(loop);

@@ -86,7 +86,7 @@ final class ConnectionRegistry implements OpenConnections {
         this.lastId = new AtomicLong(firstId - 1);
         this.limits = limits;
         this.output = OutputBudget.of(limits, ledger, "clients");
-        this.outputOfSecond = ports == 1 ? output : new OutputBudget(output, ledger, "plain-clients");
+        this.outputOfSecond = ports == 1 ? output : output.forFurtherPort(ledger, "plain-clients");
         this.connections = ledger.open("connections", Account.Kind.LASTING, GUARANTEED_CONNECTIONS * CONNECTION_BYTES);
         this.backPressure = backPressure;
         this.ports = ports;
@@ -121,7 +121,7 @@ final class ConnectionRegistry implements OpenConnections {
                 return;
             }
         }
-        channel.config().setRecvByteBufAllocator(output.readBuffers);
+        channel.config().setRecvByteBufAllocator(output.direct.readBuffers);
         Runnable onDecided = () -> undecided.remove(from, channel);
         channel.closeFuture().addListener(closed -> onDecided.run());
         channel.pipeline()
@@ -265,7 +265,7 @@ final class ConnectionRegistry implements OpenConnections {
 
     /** Closes connections that hold memory and make no progress, if other connections wait for memory, or unread messages use it up. */
     private void relieve(OutputBudget budget, boolean ofSecondPort) {
-        if (budget.isAwaited() || budget.messages.fillBudget()) {
+        if (budget.isAwaited() || budget.direct.messages.fillBudget()) {
             open.keySet().stream()
                     .filter(connection -> connection.isAtSecondPort() == ofSecondPort)
                     .forEach(connection -> connection.runOnLoop(() -> connection.closeIfStalled(STALL_NANOS)));

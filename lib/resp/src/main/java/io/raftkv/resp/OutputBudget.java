@@ -32,8 +32,6 @@ final class OutputBudget {
 
     // The heap and the direct memory have the same limit by default, and a reply is in both for a moment.
     private static final int SHARE_OF_HEAP = 8;
-    /** Of the heap, for {@link #slowReaders} and again for {@link #messages}. */
-    private static final int PART_FOR_UNREAD = 3;
 
     private static final int PART_FOR_UNSENT = 16;
     private static final int PART_FOR_BLOCKED_INPUT = 4;
@@ -44,10 +42,8 @@ final class OutputBudget {
 
     private final long maxBytes;
     private final Account account;
-    // The limits for memory that is taken without a reservation. The ports of a server share them.
-    final SlowReaders slowReaders;
-    final UnreadMessages messages;
-    final ReadBuffers readBuffers;
+    /** The ports of a server share it. */
+    final DirectMemory direct;
 
     private final AtomicBoolean isPollPlanned = new AtomicBoolean();
     private final AtomicLong held = new AtomicLong();
@@ -71,22 +67,18 @@ final class OutputBudget {
 
     /** @param name of the account */
     OutputBudget(long maxBytes, Ledger ledger, String name) {
-        this.maxBytes = maxBytes;
-        this.account = ledger.open(name, Account.Kind.RESERVED, GUARANTEED_BYTES);
-        long unreadBytes = ledger.heapBytes() / PART_FOR_UNREAD;
-        // Replies that fit into the budgets of both ports disconnect no client.
-        this.slowReaders = new SlowReaders(Math.max(2 * maxBytes, unreadBytes));
-        this.messages = new UnreadMessages(maxBytes, Math.max(maxBytes, unreadBytes));
-        this.readBuffers = new ReadBuffers(maxBytes / 2);
+        this(maxBytes, ledger, name, new DirectMemory(maxBytes, ledger.heapBytes()));
     }
 
-    /** Creates the budget for the second port of a server. */
-    OutputBudget(OutputBudget first, Ledger ledger, String name) {
-        this.maxBytes = first.maxBytes;
+    private OutputBudget(long maxBytes, Ledger ledger, String name, DirectMemory direct) {
+        this.maxBytes = maxBytes;
         this.account = ledger.open(name, Account.Kind.RESERVED, GUARANTEED_BYTES);
-        this.slowReaders = first.slowReaders;
-        this.messages = first.messages;
-        this.readBuffers = first.readBuffers;
+        this.direct = direct;
+    }
+
+    /** Creates the budget for a further port of the same server. */
+    OutputBudget forFurtherPort(Ledger ledger, String name) {
+        return new OutputBudget(maxBytes, ledger, name, direct);
     }
 
     /** Creates a budget of one eighth of the heap, and at least twice the size of the largest request. */
@@ -167,6 +159,7 @@ final class OutputBudget {
     /** Reserves {@code bytes} for input of a paused connection, if there is room. */
     boolean tryKeepInput(long bytes) {
         if (keptInput.addAndGet(bytes) <= maxBytes) {
+            direct.addKeptInput(bytes);
             return true;
         }
         keptInput.addAndGet(-bytes);
@@ -175,7 +168,7 @@ final class OutputBudget {
 
     /** Returns whether paused connections may read further input. The rest of the budget is for reads that have begun. */
     boolean hasRoomForInput() {
-        return keptInput.get() < maxBytes - maxBytes / 16;
+        return hasRoomForBlockedInput() || keptInput.get() < maxBytes - maxBytes / 16 && direct.roomBytes() > 0;
     }
 
     /** Like {@link #hasRoomForInput}, for connections that may stay blocked for hours. */
@@ -186,6 +179,7 @@ final class OutputBudget {
     void releaseInput(long bytes) {
         if (bytes > 0) {
             keptInput.addAndGet(-bytes);
+            direct.addKeptInput(-bytes);
             wakeSome();
         }
     }
@@ -200,7 +194,7 @@ final class OutputBudget {
 
     /** Like {@link #add}, for a large message. */
     void addMessage(long bytes) {
-        messages.add(bytes);
+        direct.messages.add(bytes);
         add(bytes);
     }
 

@@ -36,8 +36,9 @@ final class PendingReply implements Reply {
     /** Bytes in the account of that budget, for as long. */
     long heap;
 
-    /** Whether this is the place of a message. */
-    boolean isMessage;
+    /** Not null if this is the place of a message. */
+    ReplyQueue.@Nullable Message message;
+
     /** The number of the request. A message has that of the reply before it. */
     final long order;
 
@@ -320,6 +321,7 @@ final class PendingReply implements Reply {
             refuse(CLOSED);
         }
         kept = null;
+        message = null;
         refused = null;
         args = NO_ARGS;
         Runnable task = atEnd;

@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.util.UncheckedBooleanSupplier;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /**
  * Chooses the size of reads for the connections of a server. A connection that pauses keeps its last read, of up to 64 KiB. Thousands of these
@@ -23,10 +24,13 @@ final class ReadBuffers extends AdaptiveRecvByteBufAllocator {
     private static final int SECOND_LIMIT_FACTOR = 3;
 
     private final long maxBytes;
+    private final LongSupplier room;
     private final AtomicLong kept = new AtomicLong();
 
-    ReadBuffers(long maxBytes) {
+    /** @param room see {@link DirectMemory#roomBytes} */
+    ReadBuffers(long maxBytes, LongSupplier room) {
         this.maxBytes = maxBytes;
+        this.room = room;
         maxMessagesPerRead(READS_AT_ONCE);
     }
 
@@ -40,12 +44,12 @@ final class ReadBuffers extends AdaptiveRecvByteBufAllocator {
     }
 
     boolean isFull() {
-        return kept.get() >= maxBytes;
+        return kept.get() >= maxBytes || room.getAsLong() <= 0;
     }
 
     /** Returns whether a connection must not keep so many bytes, which are counted already. */
     boolean refuses(int bytes) {
-        return bytes > SHORT_BYTES && kept.get() > SECOND_LIMIT_FACTOR * maxBytes;
+        return bytes > SHORT_BYTES && kept.get() > (room.getAsLong() > 0 ? SECOND_LIMIT_FACTOR * maxBytes : maxBytes);
     }
 
     @Override

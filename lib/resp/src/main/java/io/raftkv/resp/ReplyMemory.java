@@ -27,6 +27,8 @@ final class ReplyMemory {
 
     /** A command that waits for its reply has its arguments, and their encoded form. */
     static final int COPIES_OF_DUE = 2;
+    /** Messages may always wait until the due replies of a connection count this much. */
+    private static final int ALWAYS_DUE_BYTES = 32 * 1024;
     /** The objects that follow a command to its shard and back. */
     private static final int COMMAND_BYTES = 400;
 
@@ -157,6 +159,11 @@ final class ReplyMemory {
     /** Returns whether the heap has room for further commands, beside those that are due. */
     boolean hasHeap() {
         return account.hasRoomFor(COMMAND_BYTES);
+    }
+
+    /** Returns whether further messages may wait behind a reply. Messages cannot be refused, so passing load does not count. */
+    boolean mayHoldMessages() {
+        return due.bytes() < ALWAYS_DUE_BYTES || account.hasLastingRoomFor(COMMAND_BYTES);
     }
 
     /** Releases the memory of a reply that was written or dropped. */

@@ -11,6 +11,14 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the connection's loop.
  */
 final class ReplyQueue {
+    /**
+     * A message that waits behind a reply.
+     *
+     * @param bytes about its size in the output
+     * @param heapBytes what it takes in the heap until then
+     */
+    record Message(long bytes, long heapBytes, Runnable write) {}
+
     private final RespEncoder encoder;
     private final Runnable onProgress;
     private final LongConsumer onReleased;
@@ -69,8 +77,7 @@ final class ReplyQueue {
         return reply;
     }
 
-    /**
-     * Lets all further messages wait until this reply is written. */
+    /** Lets all further messages wait until this reply is written. */
     void holdMessagesBehind(PendingReply reply) {
         holder = reply;
     }
@@ -86,21 +93,24 @@ final class ReplyQueue {
     /**
      * Adds a message directly behind the last reply that is ready or holds messages. Such a reply must exist. The message does not wait for
      * later commands, which may take any time.
+     *
+     * @return its place
      */
-    void addMessage(ServerConnection connection, RespValue.Push message) {
+    PendingReply addMessage(ServerConnection connection, Message message) {
         PendingReply before = holder == null || lastKept != null && lastKept.order > holder.order
                 ? Objects.requireNonNull(lastKept)
                 : holder;
-        PendingReply place = new PendingReply(connection, RespConstants.OBJECT_BYTES, before.order, false);
+        PendingReply place = new PendingReply(connection, message.heapBytes, before.order, false);
         place.next = before.next;
         before.next = place;
         tail = tail == before ? place : tail;
         count++;
         bytes += place.bytes;
         holder = holder == null ? null : place;
-        place.isMessage = true;
-        keep(place, message);
-        messageBytes += place.bytes;
+        place.message = message;
+        keep(place, RespValue.nil());
+        messageBytes += message.bytes;
+        return place;
     }
 
     /** Returns the place of the next reply, or null. */
@@ -140,8 +150,8 @@ final class ReplyQueue {
         if (next.isSilent()) {
             removeHead();
             return true;
-        } else if (next.kept instanceof RespValue.Push message) {
-            encoder.message(message);
+        } else if (next.message != null) {
+            next.message.write.run();
         } else {
             encoder.value(next.kept);
         }
@@ -203,7 +213,7 @@ final class ReplyQueue {
         gone.next = null;
         lastKept = gone == lastKept ? null : lastKept;
         holder = gone == holder ? null : holder;
-        messageBytes -= gone.isMessage ? gone.bytes : 0;
+        messageBytes -= gone.message == null ? 0 : gone.message.bytes;
         if (head == null) {
             tail = null;
         }

@@ -58,7 +58,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
                 limits, connection.memory()::admit, connection.memory()::admitToHeap, connection::isStranger);
         this.channel = channel;
         this.onClosed = onClosed;
-        this.readBuffers = connection.memory().budget().readBuffers;
+        this.readBuffers = connection.memory().budget().direct.readBuffers;
         connection.onProgress(this::progressed);
     }
 

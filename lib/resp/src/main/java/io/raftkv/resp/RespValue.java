@@ -366,7 +366,7 @@ public sealed interface RespValue {
         } else if (this instanceof Error v) {
             return RespConstants.OBJECT_BYTES + 2L * v.message().length();
         }
-        List<RespValue> items = PackedItems.itemsOf(this);
+        List<RespValue> items = this instanceof Push push ? push.items() : PackedItems.itemsOf(this);
         if (items instanceof PackedItems packed) {
             return packed.heapBytes();
         }

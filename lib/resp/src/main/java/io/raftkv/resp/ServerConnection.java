@@ -9,7 +9,6 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.socket.DuplexChannel;
-import io.netty.util.ReferenceCounted;
 import io.netty.util.concurrent.AbstractEventExecutor;
 import io.raftkv.net.UnixSocket;
 import io.raftkv.net.tls.ServerTls;
@@ -114,7 +113,7 @@ final class ServerConnection implements RespConnection {
         this.pushLimit = new PushLimit(backPressure.maxPushBytes());
         this.encoder = new RespEncoder(channel.alloc(), this::write);
         this.unsent = new UnsentOutput(
-                channel, encoder, output, bytes -> output.slowReaders.count(this, bytes), this::drained);
+                channel, encoder, output, bytes -> output.direct.slowReaders.count(this, bytes), this::drained);
         this.memory = new ReplyMemory(channel, unsent, backPressure, output, this::drained);
         this.replies = new ReplyQueue(encoder, this::repliesWritten, memory::release);
         int high = backPressure.maxBytes();
@@ -494,7 +493,8 @@ final class ServerConnection implements RespConnection {
         if (!eventLoop().inEventLoop()) {
             runOnLoop(() -> messageBehindReplies(message));
         } else if ((replies.keepsReplies() || replies.holdsMessages()) && mayReceive()) {
-            replies.addMessage(this, message);
+            long bytes = message.heapBytes();
+            hold(new ReplyQueue.Message(bytes, bytes, () -> encoder.message(message)));
         } else {
             message(message);
         }
@@ -504,22 +504,32 @@ final class ServerConnection implements RespConnection {
     void deliver(SharedMessage message) {
         if (!mayReceive()) {
             return;
-        } else if (replies.holdsMessages()) {
-            replies.addMessage(this, message.toValue());
-            memory.countDue(replies, false);
-            return;
-        }
-        if (message.lacksMemory()) {
+        } else if (message.lacksMemory()) {
             LOG.warn("{}: closing, because unread messages leave no memory for its next one", this);
             close();
-            return;
-        } else if (message.isLarge()) {
+        } else if (replies.holdsMessages()) {
+            message.retain();
+            hold(new ReplyQueue.Message(message.size(false), message.heapBytes(), () -> writeMessage(message)))
+                    .atEnd(message::release);
+        } else {
+            writeMessage(message);
+            flushMessage();
+        }
+    }
+
+    private PendingReply hold(ReplyQueue.Message message) {
+        PendingReply place = replies.addMessage(this, message);
+        memory.countDue(replies, false);
+        return place;
+    }
+
+    private void writeMessage(SharedMessage message) {
+        if (message.isLarge()) {
             writeShared(message);
         } else {
             encoder.messageBegins();
             encoder.copy(message.body());
         }
-        flushMessage();
     }
 
     private void writeShared(SharedMessage message) {
@@ -536,10 +546,10 @@ final class ServerConnection implements RespConnection {
         int bytes = message.body().readableBytes();
         flushes.traffic().sent(bytes);
         int counted = unsent.deliveryBegins(bytes, spareBytes);
-        ReferenceCounted body = message.retainBody();
+        message.retain();
         channel.write(message.body().retainedDuplicate()).addListener(sent -> {
             unsent.deliveryEnds(counted);
-            body.release();
+            message.release();
         });
     }
 
@@ -551,6 +561,10 @@ final class ServerConnection implements RespConnection {
         long unread = unsent.bytes() + encoder.bufferedBytes() + replies.messageBytes();
         if (pushLimit.isExceeded(unread, System.nanoTime()) || unsent.mustRelieve(unread)) {
             LOG.warn("{}: closing, because the client does not read its messages; {} bytes are unread", this, unread);
+            close();
+            return false;
+        } else if (replies.messageBytes() > 0 && !memory.mayHoldMessages()) {
+            LOG.warn("{}: closing, because its messages wait for a reply, and the heap has no room for more", this);
             close();
             return false;
         }

@@ -3,16 +3,14 @@ package io.raftkv.resp;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.util.AbstractReferenceCounted;
-import io.netty.util.ReferenceCounted;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A message of bulk strings for many connections. It is encoded once. Connections copy a small message into their output, and share the
- * bytes of a large one.
+ * bytes of a large one. It does not refer to its items, which no account counts after their command.
  *
- * <p>Threads: any. The last release of the message and of {@link #retainBody} frees the bytes.
+ * <p>Threads: any. The last release frees the bytes.
  */
 final class SharedMessage extends AbstractReferenceCounted {
     /** A smaller message costs less as a copy than as a buffer of its own. */
@@ -27,19 +25,17 @@ final class SharedMessage extends AbstractReferenceCounted {
             Unpooled.directBuffer(2, 2).writeByte('*').writeByte('>'));
 
     private final Encoded encoded;
-    private final byte[][] items;
     private final @Nullable ByteBuf head;
     private final ByteBuf body;
     private final int size;
 
     /** Encodes a message. A large one counts once in the memory of the server, for all connections together. */
     SharedMessage(ServerConnection first, byte[]... items) {
-        this.items = items;
         int length = length(items, items.length);
         OutputBudget budget = first.memory().budget();
         if (length < LARGE_BYTES) {
             encoded = new Encoded(encode(items, items.length, Unpooled.buffer(length)), null);
-        } else if (budget.messages.hasRoomFor(length)) {
+        } else if (budget.direct.messages.hasRoomFor(length)) {
             encoded = new Encoded(encode(items, items.length, first.allocator().directBuffer(length)), budget);
         } else {
             encoded = new Encoded(Unpooled.EMPTY_BUFFER, null);
@@ -49,9 +45,8 @@ final class SharedMessage extends AbstractReferenceCounted {
         body = encoded.body;
     }
 
-    /** See {@link #sharesEndWith}. */
+    /** Encodes a message with the same last item as an earlier one. See {@link #canShareEndWith}. */
     SharedMessage(SharedMessage earlier, byte[]... items) {
-        this.items = items;
         int last = items.length - 1;
         int lastBytes = length(items[last]);
         encoded = earlier.encoded;
@@ -61,12 +56,10 @@ final class SharedMessage extends AbstractReferenceCounted {
         size = head.writerIndex() + lastBytes;
     }
 
-    /** Returns whether a further message can share the last item of this one, and needs only a short {@link #head} of its own. */
-    boolean sharesEndWith(byte[][] further) {
+    /** Returns whether a further message with the same last item can share its bytes, and needs only a short {@link #head} of its own. */
+    boolean canShareEndWith(byte[][] further) {
         int last = further.length - 1;
-        return isLarge()
-                && further[last] == items[items.length - 1]
-                && length(further, last) < Math.min(further[last].length, MAX_HEAD_BYTES);
+        return isLarge() && length(further, last) < Math.min(further[last].length, MAX_HEAD_BYTES);
     }
 
     private static int length(byte[][] items, int count) {
@@ -102,9 +95,9 @@ final class SharedMessage extends AbstractReferenceCounted {
         return !body.isReadable();
     }
 
-    /** Returns the message for a connection that cannot send it now. */
-    RespValue.Push toValue() {
-        return new RespValue.Push(Arrays.stream(items).map(RespValue::bulk).toList());
+    /** Returns the bytes of the message that lie in the heap. */
+    int heapBytes() {
+        return head != null ? head.readableBytes() : isLarge() ? 0 : size;
     }
 
     /** Returns the first byte of a large message. A buffer of its own would take 1 KiB. */
@@ -126,11 +119,6 @@ final class SharedMessage extends AbstractReferenceCounted {
     /** Returns the rest of the encoded message. */
     ByteBuf body() {
         return body;
-    }
-
-    /** Keeps {@link #body} until the result is released. The result does not refer to the items, which no account counts after the delivery. */
-    ReferenceCounted retainBody() {
-        return encoded.retain();
     }
 
     @Override

@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.LongSupplier;
 
 /**
  * The connections of a server that have unread output. Small replies, messages and the results of writes reserve nothing in the
@@ -17,16 +18,29 @@ import java.util.Set;
  * <p>Threads: the loops of the connections.
  */
 final class SlowReaders {
+    private final long leastBytes;
     private final long maxBytes;
+    private final LongSupplier room;
     /** In the order of the last progress. */
     private final Map<ServerConnection, Long> unread = new LinkedHashMap<>();
     /** The connections that no longer count, until their loop has closed them. */
     private final Map<EventLoop, Set<ServerConnection>> leaving = new HashMap<>();
 
-    private long totalBytes;
+    private volatile long totalBytes;
 
-    SlowReaders(long maxBytes) {
+    /**
+     * @param leastBytes allowed also without room
+     * @param room see {@link DirectMemory#roomBytes}
+     */
+    SlowReaders(long leastBytes, long maxBytes, LongSupplier room) {
+        this.leastBytes = leastBytes;
         this.maxBytes = maxBytes;
+        this.room = room;
+    }
+
+    /** Threads: any. */
+    long bytes() {
+        return totalBytes;
     }
 
     /** Sets the unread output of a connection, and may close it or others of its loop. Must be called with 0 at its end. */
@@ -40,7 +54,7 @@ final class SlowReaders {
         if (!leaving.getOrDefault(loop, Set.of()).contains(connection)) {
             set(connection, bytes);
         }
-        while (totalBytes > maxBytes) {
+        while (totalBytes > maxBytes || totalBytes > leastBytes && room.getAsLong() < 0) {
             ServerConnection slowest = unread.keySet().iterator().next();
             set(slowest, 0);
             EventLoop its = slowest.eventLoop();
@@ -52,7 +66,7 @@ final class SlowReaders {
         return takeLeaving(loop);
     }
 
-    private void set(ServerConnection connection, long bytes) {
+    private synchronized void set(ServerConnection connection, long bytes) {
         long before = unread.getOrDefault(connection, 0L);
         if (bytes < before) {
             unread.remove(connection);

@@ -1,6 +1,7 @@
 package io.raftkv.resp;
 
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /**
  * Limits the large {@link SharedMessage messages} that the connections of a server have not sent yet. Connections of both ports can keep
@@ -11,12 +12,21 @@ import java.util.concurrent.atomic.AtomicLong;
 final class UnreadMessages {
     private final long budgetBytes;
     private final long maxBytes;
+    private final LongSupplier room;
     private final AtomicLong bytes = new AtomicLong();
 
-    /** @param budgetBytes the size of the {@link OutputBudget} of one port */
-    UnreadMessages(long budgetBytes, long maxBytes) {
+    /**
+     * @param budgetBytes the size of the {@link OutputBudget} of one port
+     * @param room see {@link DirectMemory#roomBytes}
+     */
+    UnreadMessages(long budgetBytes, long maxBytes, LongSupplier room) {
         this.budgetBytes = budgetBytes;
         this.maxBytes = maxBytes;
+        this.room = room;
+    }
+
+    long bytes() {
+        return bytes.get();
     }
 
     /**
@@ -25,7 +35,7 @@ final class UnreadMessages {
      */
     boolean hasRoomFor(long further) {
         long kept = bytes.get();
-        return kept < budgetBytes / 2 || kept + 2 * further <= maxBytes;
+        return kept < budgetBytes / 2 || 2 * further <= Math.min(maxBytes - kept, room.getAsLong());
     }
 
     /** Returns whether the messages alone use up a budget. The next one cannot wait for room. */

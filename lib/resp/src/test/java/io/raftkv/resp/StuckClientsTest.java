@@ -17,10 +17,13 @@ import io.raftkv.ledger.Ledger;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Clients that wait, leave or do not read, at a server whose budget admits one large request at a time. */
@@ -139,14 +142,14 @@ class StuckClientsTest {
     void allMemoryReturns() {
         clients.forEach(client -> client.channel.finishAndReleaseAll());
         assertThat(budget.held()).isZero();
-        assertThat(budget.readBuffers.keptBytes()).isZero();
+        assertThat(budget.direct.roomBytes()).isEqualTo(ledger.heapBytes() / 3 * 2);
         assertThat(ledger.wantedBytes()).isZero();
     }
 
     @Test
     void tooManyUnreadResultsDisconnectTheClientThatHasWaitedLongest() {
         byte[] result = new byte[(int) (ledger.heapBytes() / 8)];
-        OutputBudget ofSecondPort = new OutputBudget(budget, ledger, "second");
+        OutputBudget ofSecondPort = budget.forFurtherPort(ledger, "second");
         for (OutputBudget ofPort : List.of(budget, ofSecondPort, budget)) {
             new Client("later\r\n", ofPort, FlushList::new).clientReads = false;
         }
@@ -176,9 +179,79 @@ class StuckClientsTest {
         assertThat(clients.get(999).wasClosed).isFalse();
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"messages input output", "input output messages", "output messages input"})
+    void allUsesOfTheDirectMemoryShareOneLimit(String order) {
+        Map<String, Consumer<Client>> uses = Map.of(
+                "messages",
+                client -> new Broadcaster()
+                        .send(new Broadcaster.Receiver[] {() -> client.connection}, null, new byte[100_000]),
+                "input",
+                client -> client.send("echo " + "x".repeat(60_000)),
+                "output",
+                client -> client.connection.message(RespValue.push("news", RespValue.bulk(new byte[100_000]))));
+        for (String use : order.split(" ")) {
+            for (int i = 0; i < 500; i++) {
+                Client stuck = new Client("");
+                stuck.clientReads = false;
+                uses.get(use).accept(stuck);
+                stuck.channel.runPendingTasks();
+            }
+        }
+        clients.forEach(client -> client.channel.runPendingTasks());
+
+        assertThat(budget.held() + budget.direct.readBuffers.keptBytes())
+                .isBetween(ledger.heapBytes() / 4, ledger.heapBytes() * 3 / 4);
+        assertThat(new Client("echo short\r\n").readAll()).isEqualTo("$5\r\nshort\r\n");
+    }
+
+    private Client holdingMessages() {
+        Client client = new Client("later\r\n");
+        client.due.get(0).holdMessages();
+        return client;
+    }
+
+    @Test
+    void aLargeMessageCountsOnceWhileItWaitsBehindReplies() {
+        for (int i = 0; i < 100; i++) {
+            holdingMessages();
+        }
+        Broadcaster.Receiver[] all = clients.stream()
+                .<Broadcaster.Receiver>map(client -> () -> client.connection)
+                .toArray(Broadcaster.Receiver[]::new);
+        new Broadcaster().send(all, null, TestBytes.bytes("x".repeat(100_000)));
+        settle();
+        assertThat(budget.held()).isBetween(100_000L, 200_000L);
+
+        for (Client client : clients.subList(1, 100)) {
+            client.due.get(0).ok();
+            assertThat(client.readAll()).isEqualTo("+OK\r\n*1\r\n$100000\r\n" + "x".repeat(100_000) + "\r\n");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true,3000", "true,1000000", "false,1000000"})
+    void messagesBehindRepliesCannotFillTheMemory(boolean isShared, int bytes) {
+        Broadcaster broadcaster = new Broadcaster();
+        byte[] content = new byte[bytes];
+        for (int i = 0; i < 20; i++) {
+            ServerConnection connection = holdingMessages().connection;
+            for (int sent = 0; sent < 7_000_000; sent += bytes) {
+                if (isShared) {
+                    broadcaster.send(new Broadcaster.Receiver[] {() -> connection}, null, content);
+                } else {
+                    connection.messageBehindReplies(RespValue.push("news", RespValue.bulk(content)));
+                }
+            }
+        }
+
+        assertThat(clients.get(0).wasClosed).isFalse();
+        assertThat(clients).filteredOn(client -> !client.wasClosed).hasSizeLessThan(10);
+    }
+
     @Test
     void aBusyLoopDisconnectsItsSlowestClientBeforeItRunsATask() {
-        SlowReaders readers = new SlowReaders(100);
+        SlowReaders readers = new SlowReaders(100, 100, () -> 0);
         Client slowest = new Client("");
         Client ofOtherLoop = new Client("");
         readers.count(slowest.connection, 60);
@@ -211,10 +284,10 @@ class StuckClientsTest {
 
     @Test
     void readsAreShortWhilePausedConnectionsKeepTooMuchInput() {
-        var reads = budget.readBuffers.newHandle();
+        var reads = budget.direct.readBuffers.newHandle();
         reads.attemptedBytesRead(reads.guess());
         reads.lastBytesRead(reads.guess()); // After a full read, the next one is longer.
-        while (!budget.readBuffers.isFull()) {
+        while (!budget.direct.readBuffers.isFull()) {
             new Client("block\r\n" + "ping\r\n".repeat(10_000));
         }
         assertThat(clients).hasSizeBetween(100, 200);
@@ -232,7 +305,7 @@ class StuckClientsTest {
         for (int i = 0; i < 500; i++) {
             new Client("echo " + "x".repeat(60_000));
         }
-        assertThat(budget.readBuffers.keptBytes()).isLessThan(ledger.heapBytes() / 5);
+        assertThat(budget.direct.readBuffers.keptBytes()).isLessThan(ledger.heapBytes() / 5);
         assertThat(clients.get(499).wasClosed).isTrue();
         assertThat(new Client("echo short\r\n").readAll()).isEqualTo("$5\r\nshort\r\n");
         clients.get(0).send("\r\n");
@@ -313,7 +386,7 @@ class StuckClientsTest {
             broadcaster.send(new Broadcaster.Receiver[] {() -> client.connection}, null, message);
         }
         assertThat(budget.held()).isLessThan(ledger.heapBytes() / 3);
-        assertThat(budget.messages.fillBudget()).isTrue();
+        assertThat(budget.direct.messages.fillBudget()).isTrue();
         assertThat(clients.get(0).wasClosed).isFalse();
         assertThat(clients.get(19).wasClosed).isTrue();
 
