@@ -51,6 +51,8 @@ final class OutputBudget {
     private final AtomicLong unsent = new AtomicLong();
     /** The connections that have such output. */
     private final AtomicInteger withUnsent = new AtomicInteger();
+    /** The part of {@link #held} for large {@link SharedMessage messages}. */
+    private final AtomicLong messages = new AtomicLong();
     /** Not part of {@link #held}, because the commands in this input may have to wait for memory. */
     private final AtomicLong keptInput = new AtomicLong();
 
@@ -110,8 +112,10 @@ final class OutputBudget {
      * @param isNext whether they are for the reply that is next on its connection
      */
     boolean tryTake(long bytes, boolean isNext) {
-        // Output that a client never reads must not keep out the largest request.
-        long limit = isNext ? maxBytes : maxItemBytes() + Math.min(unsent.get(), maxBytes / PART_FOR_UNSENT);
+        // Messages may wait for the next reply. Output that a client never reads must not keep out the largest request.
+        long limit = isNext
+                ? maxBytes + messages.get()
+                : maxItemBytes() + Math.min(unsent.get(), maxBytes / PART_FOR_UNSENT);
         long before;
         do {
             before = held.get();
@@ -194,6 +198,7 @@ final class OutputBudget {
 
     /** Like {@link #add}, for a large message. */
     void addMessage(long bytes) {
+        messages.addAndGet(bytes);
         direct.messages.add(bytes);
         add(bytes);
     }

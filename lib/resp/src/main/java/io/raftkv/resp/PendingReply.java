@@ -36,8 +36,9 @@ final class PendingReply implements Reply {
     /** Bytes in the account of that budget, for as long. */
     long heap;
 
-    /** Not null if this is the place of a message. */
-    ReplyQueue.@Nullable Message message;
+    /** Not null if this is the place of messages. */
+    @Nullable
+    HeldMessages messages;
 
     /** The number of the request. A message has that of the reply before it. */
     final long order;
@@ -321,7 +322,10 @@ final class PendingReply implements Reply {
             refuse(CLOSED);
         }
         kept = null;
-        message = null;
+        if (messages != null) {
+            messages.release();
+            messages = null;
+        }
         refused = null;
         args = NO_ARGS;
         Runnable task = atEnd;

@@ -27,8 +27,8 @@ final class ReplyMemory {
 
     /** A command that waits for its reply has its arguments, and their encoded form. */
     static final int COPIES_OF_DUE = 2;
-    /** Messages may always wait until the due replies of a connection count this much. */
-    private static final int ALWAYS_DUE_BYTES = 32 * 1024;
+    /** So many bytes of messages may always wait behind the replies of a connection. */
+    private static final int ALWAYS_HELD_BYTES = 16 * 1024;
     /** The objects that follow a command to its shard and back. */
     private static final int COMMAND_BYTES = 400;
 
@@ -162,8 +162,8 @@ final class ReplyMemory {
     }
 
     /** Returns whether further messages may wait behind a reply. Messages cannot be refused, so passing load does not count. */
-    boolean mayHoldMessages() {
-        return due.bytes() < ALWAYS_DUE_BYTES || account.hasLastingRoomFor(COMMAND_BYTES);
+    boolean mayHoldMessages(long heldBytes) {
+        return heldBytes < ALWAYS_HELD_BYTES || account.hasLastingRoomFor(COMMAND_BYTES);
     }
 
     /** Releases the memory of a reply that was written or dropped. */

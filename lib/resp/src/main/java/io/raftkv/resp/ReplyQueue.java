@@ -2,6 +2,7 @@ package io.raftkv.resp;
 
 import java.util.Objects;
 import java.util.function.LongConsumer;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,14 +12,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the connection's loop.
  */
 final class ReplyQueue {
-    /**
-     * A message that waits behind a reply.
-     *
-     * @param bytes about its size in the output
-     * @param heapBytes what it takes in the heap until then
-     */
-    record Message(long bytes, long heapBytes, Runnable write) {}
-
     private final RespEncoder encoder;
     private final Runnable onProgress;
     private final LongConsumer onReleased;
@@ -94,22 +87,29 @@ final class ReplyQueue {
      * Adds a message directly behind the last reply that is ready or holds messages. Such a reply must exist. The message does not wait for
      * later commands, which may take any time.
      *
-     * @return its place
+     * @param add adds the message, and returns the heap that this takes
      */
-    PendingReply addMessage(ServerConnection connection, Message message) {
+    void addMessage(ServerConnection connection, ToLongFunction<HeldMessages> add) {
         PendingReply before = holder == null || lastKept != null && lastKept.order > holder.order
                 ? Objects.requireNonNull(lastKept)
                 : holder;
-        PendingReply place = new PendingReply(connection, message.heapBytes, before.order, false);
+        PendingReply place = before.messages == null ? addPlaceBehind(before, connection) : before;
+        HeldMessages messages = Objects.requireNonNull(place.messages);
+        messageBytes -= messages.bytes();
+        grow(place, add.applyAsLong(messages));
+        messageBytes += messages.bytes();
+    }
+
+    private PendingReply addPlaceBehind(PendingReply before, ServerConnection connection) {
+        PendingReply place = new PendingReply(connection, RespConstants.OBJECT_BYTES, before.order, false);
         place.next = before.next;
         before.next = place;
         tail = tail == before ? place : tail;
         count++;
         bytes += place.bytes;
         holder = holder == null ? null : place;
-        place.message = message;
+        place.messages = new HeldMessages(connection);
         keep(place, RespValue.nil());
-        messageBytes += message.bytes;
         return place;
     }
 
@@ -150,8 +150,8 @@ final class ReplyQueue {
         if (next.isSilent()) {
             removeHead();
             return true;
-        } else if (next.message != null) {
-            next.message.write.run();
+        } else if (next.messages != null) {
+            next.messages.write();
         } else {
             encoder.value(next.kept);
         }
@@ -213,7 +213,7 @@ final class ReplyQueue {
         gone.next = null;
         lastKept = gone == lastKept ? null : lastKept;
         holder = gone == holder ? null : holder;
-        messageBytes -= gone.message == null ? 0 : gone.message.bytes;
+        messageBytes -= gone.messages == null ? 0 : gone.messages.bytes();
         if (head == null) {
             tail = null;
         }

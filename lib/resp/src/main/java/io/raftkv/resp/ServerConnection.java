@@ -9,6 +9,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.socket.DuplexChannel;
+import io.netty.util.ReferenceCounted;
 import io.netty.util.concurrent.AbstractEventExecutor;
 import io.raftkv.net.UnixSocket;
 import io.raftkv.net.tls.ServerTls;
@@ -21,6 +22,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -493,8 +495,7 @@ final class ServerConnection implements RespConnection {
         if (!eventLoop().inEventLoop()) {
             runOnLoop(() -> messageBehindReplies(message));
         } else if ((replies.keepsReplies() || replies.holdsMessages()) && mayReceive()) {
-            long bytes = message.heapBytes();
-            hold(new ReplyQueue.Message(bytes, bytes, () -> encoder.message(message)));
+            hold(held -> held.add(message));
         } else {
             message(message);
         }
@@ -508,22 +509,19 @@ final class ServerConnection implements RespConnection {
             LOG.warn("{}: closing, because unread messages leave no memory for its next one", this);
             close();
         } else if (replies.holdsMessages()) {
-            message.retain();
-            hold(new ReplyQueue.Message(message.size(false), message.heapBytes(), () -> writeMessage(message)))
-                    .atEnd(message::release);
+            hold(held -> held.add(message, memory.budget().account()));
         } else {
             writeMessage(message);
             flushMessage();
         }
     }
 
-    private PendingReply hold(ReplyQueue.Message message) {
-        PendingReply place = replies.addMessage(this, message);
+    private void hold(ToLongFunction<HeldMessages> add) {
+        replies.addMessage(this, add);
         memory.countDue(replies, false);
-        return place;
     }
 
-    private void writeMessage(SharedMessage message) {
+    void writeMessage(SharedMessage message) {
         if (message.isLarge()) {
             writeShared(message);
         } else {
@@ -546,10 +544,10 @@ final class ServerConnection implements RespConnection {
         int bytes = message.body().readableBytes();
         flushes.traffic().sent(bytes);
         int counted = unsent.deliveryBegins(bytes, spareBytes);
-        message.retain();
+        ReferenceCounted body = message.retainBody();
         channel.write(message.body().retainedDuplicate()).addListener(sent -> {
             unsent.deliveryEnds(counted);
-            message.release();
+            body.release();
         });
     }
 
@@ -563,7 +561,7 @@ final class ServerConnection implements RespConnection {
             LOG.warn("{}: closing, because the client does not read its messages; {} bytes are unread", this, unread);
             close();
             return false;
-        } else if (replies.messageBytes() > 0 && !memory.mayHoldMessages()) {
+        } else if (!memory.mayHoldMessages(replies.messageBytes())) {
             LOG.warn("{}: closing, because its messages wait for a reply, and the heap has no room for more", this);
             close();
             return false;
@@ -623,7 +621,7 @@ final class ServerConnection implements RespConnection {
                 .set("multi", -1)
                 .set("watch", 0)
                 .set("oll", replies.count())
-                .set("omem", unread)
+                .set("omem", unread + replies.messageBytes())
                 .set("tot-mem", replies.bytes() + unread)
                 .set("cmd", lastCommand == null ? "NULL" : lastCommand.name())
                 .set("user", user == null ? Credentials.DEFAULT_USER : user.name())

@@ -3,6 +3,8 @@ package io.raftkv.resp;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.util.AbstractReferenceCounted;
+import io.netty.util.ReferenceCounted;
+import io.raftkv.ledger.Account;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
@@ -10,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * A message of bulk strings for many connections. It is encoded once. Connections copy a small message into their output, and share the
  * bytes of a large one. It does not refer to its items, which no account counts after their command.
  *
- * <p>Threads: any. The last release frees the bytes.
+ * <p>Threads: any. The last release of the message and of {@link #retainBody} frees the bytes.
  */
 final class SharedMessage extends AbstractReferenceCounted {
     /** A smaller message costs less as a copy than as a buffer of its own. */
@@ -18,6 +20,9 @@ final class SharedMessage extends AbstractReferenceCounted {
 
     /** Each connection copies the head. */
     private static final int MAX_HEAD_BYTES = 32 * 1024;
+
+    /** The objects of a message and of its buffer. */
+    private static final int OBJECT_BYTES = 200;
 
     private static final byte[] CRLF = {'\r', '\n'};
 
@@ -28,6 +33,7 @@ final class SharedMessage extends AbstractReferenceCounted {
     private final @Nullable ByteBuf head;
     private final ByteBuf body;
     private final int size;
+    private @Nullable Account heldIn;
 
     /** Encodes a message. A large one counts once in the memory of the server, for all connections together. */
     SharedMessage(ServerConnection first, byte[]... items) {
@@ -95,9 +101,17 @@ final class SharedMessage extends AbstractReferenceCounted {
         return !body.isReadable();
     }
 
-    /** Returns the bytes of the message that lie in the heap. */
-    int heapBytes() {
-        return head != null ? head.readableBytes() : isLarge() ? 0 : size;
+    /** Retains the message for a connection that cannot send it now. From then on its heap counts, once for all connections. */
+    synchronized void hold(Account account) {
+        retain();
+        if (heldIn == null) {
+            heldIn = account;
+            account.add(heapBytes());
+        }
+    }
+
+    private int heapBytes() {
+        return OBJECT_BYTES + (head != null ? head.readableBytes() : isLarge() ? 0 : size);
     }
 
     /** Returns the first byte of a large message. A buffer of its own would take 1 KiB. */
@@ -121,8 +135,16 @@ final class SharedMessage extends AbstractReferenceCounted {
         return body;
     }
 
+    /** Keeps {@link #body} until the result is released. The result does not refer to the head, which no account counts after the delivery. */
+    ReferenceCounted retainBody() {
+        return encoded.retain();
+    }
+
     @Override
-    protected void deallocate() {
+    protected synchronized void deallocate() {
+        if (heldIn != null) {
+            heldIn.release(heapBytes());
+        }
         encoded.release();
     }
 

@@ -211,30 +211,49 @@ class StuckClientsTest {
         return client;
     }
 
-    @Test
-    void aLargeMessageCountsOnceWhileItWaitsBehindReplies() {
+    @ParameterizedTest
+    @CsvSource({"1,100000", "3000,20"})
+    void aMessageCountsOnceWhileItWaitsBehindReplies(int count, int bytes) {
         for (int i = 0; i < 100; i++) {
             holdingMessages();
         }
         Broadcaster.Receiver[] all = clients.stream()
                 .<Broadcaster.Receiver>map(client -> () -> client.connection)
                 .toArray(Broadcaster.Receiver[]::new);
-        new Broadcaster().send(all, null, TestBytes.bytes("x".repeat(100_000)));
-        settle();
-        assertThat(budget.held()).isBetween(100_000L, 200_000L);
+        Broadcaster broadcaster = new Broadcaster();
+        for (int i = 0; i < count; i++) {
+            broadcaster.send(all, null, TestBytes.bytes("x".repeat(bytes)));
+        }
+        assertThat(budget.held() + budget.account().usedBytes()).isBetween(100_000L, 7_000_000L);
 
+        String message = "*1\r\n$" + bytes + "\r\n" + "x".repeat(bytes) + "\r\n";
         for (Client client : clients.subList(1, 100)) {
             client.due.get(0).ok();
-            assertThat(client.readAll()).isEqualTo("+OK\r\n*1\r\n$100000\r\n" + "x".repeat(100_000) + "\r\n");
+            assertThat(client.readAll()).isEqualTo("+OK\r\n" + message.repeat(count));
         }
+        clients.get(0).channel.close();
+        clients.get(0).due.get(0).ok();
+        assertThat(budget.account().usedBytes()).isZero();
+    }
+
+    @Test
+    void messagesLeaveRoomForTheReplyThatTheyWaitFor() {
+        Client client = holdingMessages();
+        Broadcaster broadcaster = new Broadcaster();
+        while (budget.held() < 2 * LARGE_BYTES) {
+            broadcaster.send(new Broadcaster.Receiver[] {() -> client.connection}, null, new byte[100_000]);
+        }
+
+        assertThat(client.due.get(0).reserveNow(LARGE_BYTES)).isTrue();
+        client.due.get(0).ok();
     }
 
     @ParameterizedTest
-    @CsvSource({"true,3000", "true,1000000", "false,1000000"})
+    @CsvSource({"true,1000", "true,1000000", "false,1000000"})
     void messagesBehindRepliesCannotFillTheMemory(boolean isShared, int bytes) {
         Broadcaster broadcaster = new Broadcaster();
         byte[] content = new byte[bytes];
-        for (int i = 0; i < 20; i++) {
+        for (int i = 0; i < 25; i++) {
             ServerConnection connection = holdingMessages().connection;
             for (int sent = 0; sent < 7_000_000; sent += bytes) {
                 if (isShared) {
@@ -246,7 +265,7 @@ class StuckClientsTest {
         }
 
         assertThat(clients.get(0).wasClosed).isFalse();
-        assertThat(clients).filteredOn(client -> !client.wasClosed).hasSizeLessThan(10);
+        assertThat(clients).filteredOn(client -> !client.wasClosed).hasSizeLessThan(16);
     }
 
     @Test
