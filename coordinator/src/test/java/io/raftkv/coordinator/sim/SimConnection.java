@@ -136,9 +136,19 @@ final class SimConnection {
         server.commands.command(serverSide, request, Machine.proxy(Reply.class, (name, args) -> switch (name) {
             case "send" -> reply(due, (RespValue) args[0]);
             case "error" -> reply(due, RespValue.error((String) args[0]));
+            case "alone" -> alone(due, (Runnable) args[0]);
             case "connection" -> serverSide;
             default -> Machine.Methods.OTHER;
         }));
+    }
+
+    /** Only HELLO runs alone. It is the first command of a client, so it never has to wait. */
+    private Object alone(Due due, Runnable task) {
+        if (replies.peek() != due) {
+            throw client.machine.world.failure(client + " sent " + due.command + " behind an open command");
+        }
+        task.run();
+        return null;
     }
 
     private Object reply(Due due, RespValue value) {
