@@ -65,7 +65,7 @@ public interface RespConnection {
      */
     default void sendBetweenReplies(RespValue value) {}
 
-    /** Sets which of the following commands get a reply. */
+    /** Sets which of the following commands get a reply. {@code ALL_BUT_NEXT} does not end {@code NONE}. */
     default void setReplies(Replies wanted) {}
 
     /** Notes what the client says about its library. {@code attribute} is {@code lib-name} or {@code lib-ver}. */

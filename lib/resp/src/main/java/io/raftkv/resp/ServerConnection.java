@@ -583,7 +583,7 @@ final class ServerConnection implements RespConnection {
 
     @Override
     public void setReplies(Replies wanted) {
-        replyMode = wanted;
+        replyMode = wanted == Replies.ALL_BUT_NEXT && replyMode == Replies.NONE ? Replies.NONE : wanted;
     }
 
     @Override

@@ -129,6 +129,7 @@ class CommandTableTest {
         assertThat(ask("client reply off")).isEmpty();
         assertThat(ask("ping")).isEmpty();
         assertThat(ask("nope")).isEmpty();
+        assertThat(ask("client reply skip") + ask("ping") + ask("ping")).isEmpty();
         assertThat(connection.pendingReplies()).isZero();
         assertThat(ask("client reply on")).isEqualTo("+OK~");
         assertThat(ask("client reply skip") + ask("reset")).isEqualTo("+RESET~");
