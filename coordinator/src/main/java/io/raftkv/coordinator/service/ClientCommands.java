@@ -473,7 +473,8 @@ public final class ClientCommands implements RespHandler {
                     done.accept(option.isEmpty() ? RespValue.array(row.subList(0, 2)) : result);
                     Subscriber subscriber =
                             new Subscriber(open.service(), row.get(0).asLong(), lists);
-                    subscribeAfterReply(connection, subscriber, row.get(1).asLong());
+                    subscribeAfterReply(
+                            connection, "session.open", subscriber, row.get(1).asLong());
                 });
     }
 
@@ -500,7 +501,7 @@ public final class ClientCommands implements RespHandler {
                     state -> state.resumable(subscriber.service(), subscriber.session(), needsAfter), result -> {
                         done.accept(result);
                         if (!result.isError()) {
-                            subscribeAfterReply(connection, subscriber, lastSeenSeq);
+                            subscribeAfterReply(connection, "session.resume", subscriber, lastSeenSeq);
                         }
                     });
         });
@@ -510,10 +511,13 @@ public final class ClientCommands implements RespHandler {
         return topics.computeIfAbsent(connection.id(), id -> new Topics());
     }
 
-    /** Subscribes after the reply, which contains the id of the session. */
-    private void subscribeAfterReply(RespConnection connection, Subscriber subscriber, long seq) {
-        connection.eventLoop().execute(() -> service.loop()
-                .execute(() -> service.events.add(connection, subscriber, seq)));
+    /** Subscribes after the reply, which contains the id of the session. The right to the command may have ended meanwhile. */
+    private void subscribeAfterReply(RespConnection connection, String command, Subscriber subscriber, long seq) {
+        connection.eventLoop().execute(() -> {
+            if (maySend(connection, row(command))) {
+                service.loop().execute(() -> service.events.add(connection, subscriber, seq));
+            }
+        });
     }
 
     @Override

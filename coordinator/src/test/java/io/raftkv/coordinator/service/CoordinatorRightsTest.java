@@ -8,12 +8,17 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.access.ProcessSecurity;
 import io.raftkv.access.User;
 import io.raftkv.access.Users;
+import io.raftkv.coordinator.state.CoordinatorState;
+import io.raftkv.coordinator.state.Node;
 import io.raftkv.ledger.Ledger;
 import io.raftkv.net.SocketIo;
 import io.raftkv.net.tls.CertificateBuilder;
 import io.raftkv.net.tls.PeerKey;
 import io.raftkv.protocol.CoordinatorCommands;
+import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.UserLines;
+import io.raftkv.raft.Bytes;
+import io.raftkv.raft.Completion;
 import io.raftkv.raft.sim.world.ManualLoop;
 import io.raftkv.resp.CommandGate;
 import io.raftkv.resp.CommandSpec;
@@ -34,6 +39,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Each command of the coordinator needs a right. The requests come from the table of the commands. */
 class CoordinatorRightsTest {
@@ -189,6 +196,39 @@ class CoordinatorRightsTest {
             setRulesOfAll(users, client, "+@all -info", "INFO");
         }
         assertThat(events).singleElement().asString().contains("with the right");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"-info,1", "-session.open,0"})
+    void aSessionGetsNoEventsIfItsRightEndsWhileItOpens(String rule, int expected) throws Exception {
+        Users users = new Users();
+        ManualLoop loop = new ManualLoop();
+        ClientService service =
+                new ClientService(loop, 1, 1, new FakePeers(), (node, frame) -> {}, new Ledger(1 << 30));
+        CoordinatorState state = new CoordinatorState(
+                4, 0, List.of(new Node(1, ":1", 0, FeatureLevel.NEWEST)), CoordinatorState.Observer.NONE);
+        FakeGroup group = new FakeGroup(loop, state) {
+            @Override
+            public void propose(Bytes command, Completion completion) {
+                users.replaceAll(new UserLines(1, Map.of("default", "default on nopass ~app +@all " + rule)));
+                super.propose(command, completion);
+            }
+        };
+        service.events.open(state);
+        service.requests.open(group, state);
+        List<RespValue> events = new CopyOnWriteArrayList<>();
+        RespClient.Options options = RespClient.Options.DEFAULT.withProtocol(3).withOnPush(events::add);
+        try (RespServer own = serve(users, service);
+                RespClient client = RespClient.connect(LOOPS, "127.0.0.1", own.port(), options)
+                        .get(30, TimeUnit.SECONDS)) {
+            for (String request : List.of("SESSION.OPEN app 0", "PING", "SETSLOT app 0 a:1 FORCE")) {
+                assertThat(client.send(request.split(" ")).get(30, TimeUnit.SECONDS))
+                        .matches(reply -> !reply.isError());
+            }
+            service.events.eventsAdded("app");
+            setRulesOfAll(users, client, "-@all", "PING");
+        }
+        assertThat(events).hasSize(expected);
     }
 
     /**

@@ -36,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -105,6 +106,9 @@ public final class ClientState implements MeasuredClient {
 
     /** The command that may wait for its keys, or null. */
     private @Nullable Queued blocking;
+
+    /** See {@link #beginListening}. */
+    private final List<Predicate<User>> rightsOfOpenCommands = new ArrayList<>(0);
 
     /** Null until the first CLIENT TRACKING. */
     @Nullable
@@ -255,24 +259,35 @@ public final class ClientState implements MeasuredClient {
         };
     }
 
-    /** Returns whether a user has the right to what the client still receives because of its earlier commands. */
-    public boolean mayContinue(User user) {
-        return mayReceiveAll(user)
-                && (!isMonitor || user.maySend(MONITOR))
-                && (tracked == null || tracked.options() == null || user.maySend(TRACKING))
-                && (blocking == null || ScriptRights.isAllowed(blocking, user));
+    /**
+     * Runs a command with which the client begins to receive something, as {@link Reply#alone} does. Its right was checked on arrival, and can end
+     * while it waits. So {@link #mayContinue} asks for that right until the command has ended.
+     */
+    public void beginListening(Predicate<User> right, Reply reply, Runnable task) {
+        rightsOfOpenCommands.add(right);
+        reply.atEnd(() -> rightsOfOpenCommands.remove(right));
+        reply.alone(task);
     }
 
-    /** Returns whether a user may receive all messages to which the client has subscribed. */
-    private boolean mayReceiveAll(User user) {
-        for (Kind kind : Kind.values()) {
-            for (Bytes name : subscriptions.names(kind)) {
-                if (!user.mayReceive(name.toArray(), kind == Kind.PATTERN)) {
-                    return false;
-                }
-            }
-        }
-        return true;
+    /** Returns whether a user has the right to what the client receives, or is about to receive, because of its earlier commands. */
+    public boolean mayContinue(User user) {
+        return Arrays.stream(Kind.values()).allMatch(kind -> mayReceive(user, kind, subscriptions.names(kind)))
+                && (!isMonitor || mayMonitor(user))
+                && (tracked == null || tracked.options() == null || mayTrack(user))
+                && (blocking == null || ScriptRights.isAllowed(blocking, user))
+                && rightsOfOpenCommands.stream().allMatch(right -> right.test(user));
+    }
+
+    static boolean mayReceive(User user, Kind kind, List<Bytes> names) {
+        return names.stream().allMatch(name -> user.mayReceive(name.toArray(), kind == Kind.PATTERN));
+    }
+
+    public static boolean mayMonitor(User user) {
+        return user.maySend(MONITOR);
+    }
+
+    static boolean mayTrack(User user) {
+        return user.maySend(TRACKING);
     }
 
     /** Drops the transaction and the watched keys. */

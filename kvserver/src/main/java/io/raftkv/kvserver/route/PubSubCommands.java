@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -123,15 +124,22 @@ public final class PubSubCommands {
     }
 
     CommandHandler subscribe(Kind kind) {
-        return (connection, args, reply) -> reply.alone(() -> {
-            List<Bytes> names = names(args);
-
-            Subscriptions client = subscriptionsOf(connection);
+        return (connection, args, reply) -> beginListening(kind, args, reply, (client, names) -> {
             for (Bytes name : names) {
                 client.confirm(kind, name, pubsub.subscribe(client, kind, name));
             }
             reply.none();
         });
+    }
+
+    private static void beginListening(
+            Kind kind, byte[][] args, Reply reply, BiConsumer<Subscriptions, List<Bytes>> subscribe) {
+        ClientState client = ClientState.of(reply.connection());
+        List<Bytes> names = names(args);
+        client.beginListening(
+                user -> ClientState.mayReceive(user, kind, names),
+                reply,
+                () -> subscribe.accept(client.subscriptions, names));
     }
 
     private CommandHandler unsubscribe(Kind kind) {
@@ -154,10 +162,7 @@ public final class PubSubCommands {
 
     /** Subscribes by a read of the shard. So only the leader accepts it, and the client waits during an election. */
     private void subscribeInShard(RespConnection connection, byte[][] args, Reply reply) {
-        reply.alone(() -> {
-            List<Bytes> names = names(args);
-
-            Subscriptions client = subscriptionsOf(connection);
+        beginListening(Kind.SHARD_CHANNEL, args, reply, (client, names) -> {
             int[] counts = new int[names.size()];
             CompletableFuture<?> confirmed = new CompletableFuture<>();
             client.awaitConfirmations(confirmed);

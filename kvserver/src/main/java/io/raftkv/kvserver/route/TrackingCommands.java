@@ -44,7 +44,7 @@ final class TrackingCommands {
 
     /** The earlier commands of a pipeline keep the options that they were sent with. */
     void tracking(RespConnection connection, byte[][] args, Reply reply) {
-        reply.alone(() -> change(connection, args, reply));
+        ClientState.of(connection).beginListening(ClientState::mayTrack, reply, () -> change(connection, args, reply));
     }
 
     private void change(RespConnection connection, byte[][] args, Reply reply) {

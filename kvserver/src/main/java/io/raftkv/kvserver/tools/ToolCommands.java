@@ -275,13 +275,15 @@ public final class ToolCommands {
         });
         gate.authenticate(connections);
         rows.register(connections);
-        Handlers.add(
-                rows,
-                "monitor",
-                (connection, args, reply) -> reply.alone(() -> {
-                    ClientState.of(connection).isMonitor = true;
-                    monitors.add(connection);
-                    reply.ok();
-                }));
+        Handlers.add(rows, "monitor", this::monitor);
+    }
+
+    private void monitor(RespConnection connection, byte[][] args, Reply reply) {
+        ClientState client = ClientState.of(connection);
+        client.beginListening(ClientState::mayMonitor, reply, () -> {
+            client.isMonitor = true;
+            monitors.add(connection);
+            reply.ok();
+        });
     }
 }

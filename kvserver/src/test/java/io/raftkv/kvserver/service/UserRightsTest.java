@@ -3,6 +3,7 @@ package io.raftkv.kvserver.service;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftkv.kvserver.shard.FakeGroup;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.RespValue;
@@ -17,6 +18,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What clients without a right can do at both ports of a server. The commands come from the table. */
 class UserRightsTest {
@@ -248,6 +251,39 @@ class UserRightsTest {
                 assertThat(isClosed(client)).isTrue();
             }
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "SUBSCRIBE news,resetchannels",
+        "PSUBSCRIBE n*,resetchannels",
+        "SSUBSCRIBE news,resetchannels",
+        "MONITOR,-monitor",
+        "CLIENT TRACKING ON BCAST,-client|tracking",
+        "BLPOP list 0,-blpop"
+    })
+    void aRightEndsAlsoForACommandBehindAnOpenWrite(String command, String rule) throws Exception {
+        for (int port : List.of(server.port(), server.plainPort())) {
+            call("ACL SETUSER u reset on >p +@all ~* &*");
+            try (RawClient client = new RawClient("raftkv", port, 3)) {
+                client.call("AUTH", "u", "p");
+                final int before = proposals();
+                server.groups.forEach(FakeGroup::keepBack);
+                client.send(List.of(RawClient.command("SET", "a", "1"), RawClient.command(command.split(" "))));
+                await().until(() -> proposals() > before);
+                call("ACL SETUSER u >other");
+                assertThat(call("CLIENT LIST").asText()).contains("user=u");
+
+                call("ACL SETUSER u " + rule);
+
+                await().until(() -> !call("CLIENT LIST").asText().contains("user=u"));
+                server.groups.forEach(FakeGroup::release);
+            }
+        }
+    }
+
+    private int proposals() {
+        return server.groups.stream().mapToInt(FakeGroup::proposals).sum();
     }
 
     private static boolean isClosed(RawClient client) {
