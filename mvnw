@@ -19,7 +19,7 @@ fail() {
 }
 
 install() { # packages
-    command -v apt-get > /dev/null || fail "missing: $*. Install a JDK 17 or newer and Maven 3.6.3 or newer, and run this again"
+    command -v apt-get > /dev/null || fail "missing: $*. Install a JDK 25 or newer and Maven 3.6.3 or newer, and run this again"
     sudo=
     if [ "$(id -u)" -ne 0 ]; then
         command -v sudo > /dev/null || fail "missing: $*. As root, run: apt-get install $*"
@@ -37,7 +37,7 @@ install() { # packages
 }
 
 missing=
-[ -n "${JAVA_HOME:-}" ] || command -v javac > /dev/null || missing=openjdk-17-jdk-headless
+[ -n "${JAVA_HOME:-}" ] || command -v javac > /dev/null || missing=openjdk-25-jdk-headless
 [ -x "$home/bin/mvn" ] || command -v mvn > /dev/null || missing="$missing maven"
 # shellcheck disable=SC2086 # One word for each package.
 [ -z "$missing" ] || install $missing
@@ -47,7 +47,7 @@ if [ ! -x "$home/bin/mvn" ]; then
     work=$(mktemp -d "${home%/*}/fetch.XXXXXX")
     trap 'rm -rf "$work"' EXIT
     echo "mvnw: fetching Maven $version into $home" >&2
-    (cd "$work" && mvn -q -B org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy \
+    (cd "$work" && mvn -q -B org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy \
         "-Dartifact=org.apache.maven:apache-maven:$version:zip:bin" "-DoutputDirectory=$work" > "$work/log" 2>&1) \
         || { cat "$work/log" >&2; fail "cannot fetch Maven $version; is the repository of your Maven settings reachable?"; }
     archive="$work/apache-maven-$version-bin.zip"

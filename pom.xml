@@ -39,7 +39,7 @@
   </modules>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <!-- The name of the Java module; a Maven module whose name is no Java name sets it. -->
@@ -50,28 +50,35 @@
     <!-- If this POM has the profile relocation, it is that of a real release from 0.4.0 on. Then no module of that version is relocated:
          a release never changes, and its jars do not work beside those of another one. -->
     <raftkv.oldParent>${settings.localRepository}/io/raftkv/raftkv-parent/@{old}/raftkv-parent-@{old}.pom</raftkv.oldParent>
+    <!-- Spotless leaves out the files that are as in this commit. They have the format of an earlier version of the formatter. -->
+    <format.since>622cbfb3</format.since>
     <netty.version>4.2.22.Final</netty.version>
     <prometheus.version>1.10.0</prometheus.version>
     <jackson.version>2.23.1</jackson.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.10</logback.version>
-    <rocksdb.version>11.8.1</rocksdb.version>
-    <junit.version>5.14.4</junit.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
+    <junit.version>6.1.3</junit.version>
     <!-- Page faults are slow on virtual machines. Only Linux has the flag for huge pages. -->
     <tests.heap>-XX:+UseSerialGC -Xmx1g -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</tests.heap>
     <!-- The report of a leaked buffer shows its allocation and this many of its uses. Recording uses takes a sixth of the CPU time. -->
     <leaks.uses>0</leaks.uses>
+    <!-- As in bin/raftkv. The examples and the programs that tests start themselves run without these flags. -->
+    <tests.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UnlockDiagnosticVMOptions -XX:-ReduceAllocationMerges</tests.flags>
     <!-- Extra JVM flags for forked tests; a module may add to it. -->
-    <surefire.argLine>${tests.heap} -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=${leaks.uses} -Djdk.attach.allowAttachSelf=true</surefire.argLine>
+    <surefire.argLine>${tests.heap} ${tests.flags} -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=${leaks.uses} -Djdk.attach.allowAttachSelf=true</surefire.argLine>
     <!-- Most tests end before the optimizing compiler has paid for its CPU time. -->
     <surefire.compiler>-XX:TieredStopAtLevel=1</surefire.compiler>
     <!-- Each JVM needs some seconds to warm up. Modules with many tests, or with tests that mostly wait, set more. -->
     <surefire.forks>1</surefire.forks>
+    <!-- Failsafe itself ignores -DskipTests. -->
+    <skipTests>false</skipTests>
+    <skipITs>${skipTests}</skipITs>
     <!-- Tests with this tag are slow, or need another program. -->
     <excludedGroups>full</excludedGroups>
     <!-- Those share the cores with a dozen processes that they test. -->
     <failsafe.forks>2</failsafe.forks>
-    <failsafe.argLine>${tests.heap} -XX:TieredStopAtLevel=1 -Djdk.attach.allowAttachSelf=true</failsafe.argLine>
+    <failsafe.argLine>${tests.heap} ${tests.flags} -XX:TieredStopAtLevel=1 -Djdk.attach.allowAttachSelf=true</failsafe.argLine>
   </properties>
 
   <dependencyManagement>
@@ -105,21 +112,21 @@
       <dependency><groupId>io.raftkv</groupId><artifactId>testing</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>
-      <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>1.0.0</version></dependency>
+      <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>1.0.1</version></dependency>
       <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>${rocksdb.version}</version></dependency>
       <dependency><groupId>com.fasterxml.jackson.dataformat</groupId><artifactId>jackson-dataformat-yaml</artifactId><version>${jackson.version}</version></dependency>
-      <dependency><groupId>org.jgroups</groupId><artifactId>jgroups</artifactId><version>5.5.7.Final</version></dependency>
+      <dependency><groupId>org.jgroups</groupId><artifactId>jgroups</artifactId><version>5.5.9.Final</version></dependency>
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>4.7.7</version></dependency>
-      <dependency><groupId>org.jline</groupId><artifactId>jline</artifactId><version>4.7.0</version></dependency>
+      <dependency><groupId>org.jline</groupId><artifactId>jline</artifactId><version>4.7.1</version></dependency>
       <dependency><groupId>org.mvnpm</groupId><artifactId>htm</artifactId><version>3.1.1</version></dependency>
       <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId><version>2.2.2</version></dependency>
       <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>3.27.7</version></dependency>
-      <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>4.3.0</version></dependency>
-      <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><version>1.5.0</version></dependency>
-      <dependency><groupId>com.github.siom79.japicmp</groupId><artifactId>japicmp</artifactId><version>0.27.0</version></dependency>
-      <dependency><groupId>org.xerial</groupId><artifactId>sqlite-jdbc</artifactId><version>3.54.1.0</version></dependency>
+      <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>4.4.1</version></dependency>
+      <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><version>1.5.1</version></dependency>
+      <dependency><groupId>com.github.siom79.japicmp</groupId><artifactId>japicmp</artifactId><version>1.1.0</version></dependency>
+      <dependency><groupId>org.xerial</groupId><artifactId>sqlite-jdbc</artifactId><version>3.55.0.0</version></dependency>
       <dependency><groupId>redis.clients</groupId><artifactId>jedis</artifactId><version>8.0.2</version></dependency>
-      <dependency><groupId>io.lettuce</groupId><artifactId>lettuce-core</artifactId><version>7.7.0.RELEASE</version></dependency>
+      <dependency><groupId>io.lettuce</groupId><artifactId>lettuce-core</artifactId><version>7.9.0.RELEASE</version></dependency>
     </dependencies>
   </dependencyManagement>
 
@@ -215,7 +222,7 @@
         <plugins>
           <plugin>
             <artifactId>maven-source-plugin</artifactId>
-            <version>3.4.0</version>
+            <version>3.5.0</version>
             <executions><execution><id>sources</id><goals><goal>jar-no-fork</goal></goals></execution></executions>
           </plugin>
           <plugin>
@@ -276,8 +283,8 @@
     <pluginManagement>
       <plugins>
         <plugin><artifactId>maven-clean-plugin</artifactId><version>3.5.0</version></plugin>
-        <plugin><artifactId>maven-resources-plugin</artifactId><version>3.3.1</version></plugin>
-        <plugin><artifactId>maven-jar-plugin</artifactId><version>3.4.2</version>
+        <plugin><artifactId>maven-resources-plugin</artifactId><version>3.5.0</version></plugin>
+        <plugin><artifactId>maven-jar-plugin</artifactId><version>3.5.1</version>
           <configuration>
             <archive>
               <manifest><addDefaultImplementationEntries>true</addDefaultImplementationEntries></manifest>
@@ -285,13 +292,13 @@
             </archive>
           </configuration>
         </plugin>
-        <plugin><artifactId>maven-install-plugin</artifactId><version>3.1.4</version></plugin>
-        <plugin><artifactId>maven-deploy-plugin</artifactId><version>3.1.4</version></plugin>
-        <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.8.1</version></plugin>
-        <plugin><artifactId>maven-antrun-plugin</artifactId><version>3.1.0</version></plugin>
-        <plugin><artifactId>maven-assembly-plugin</artifactId><version>3.7.1</version></plugin>
-        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.7.0</version></plugin>
-        <plugin><artifactId>maven-failsafe-plugin</artifactId><version>3.5.4</version>
+        <plugin><artifactId>maven-install-plugin</artifactId><version>3.2.0</version></plugin>
+        <plugin><artifactId>maven-deploy-plugin</artifactId><version>3.2.0</version></plugin>
+        <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version></plugin>
+        <plugin><artifactId>maven-antrun-plugin</artifactId><version>3.2.0</version></plugin>
+        <plugin><artifactId>maven-assembly-plugin</artifactId><version>3.8.0</version></plugin>
+        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.8.1</version></plugin>
+        <plugin><artifactId>maven-failsafe-plugin</artifactId><version>3.7.0</version>
           <configuration>
             <argLine>${failsafe.argLine}</argLine>
             <forkCount>${failsafe.forks}</forkCount>
@@ -300,7 +307,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-compiler-plugin</artifactId>
-          <version>3.14.1</version>
+          <version>3.16.0</version>
           <configuration>
             <parameters>true</parameters>
           </configuration>
@@ -308,7 +315,7 @@
         <plugin>
           <!-- ./mvnw -pl lib/service,testing,spring-boot -am -DskipTests package javadoc:javadoc -->
           <artifactId>maven-javadoc-plugin</artifactId>
-          <version>3.11.3</version>
+          <version>3.12.0</version>
           <configuration>
             <show>public</show>
             <doclint>all,-missing</doclint>
@@ -318,7 +325,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.5.4</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>${surefire.argLine} ${surefire.compiler}</argLine>
             <!-- The rules need only the names of foreign classes. Reading those takes most of their time. -->
@@ -336,15 +343,15 @@
     <plugins>
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>versions</id>
             <goals><goal>enforce</goal></goals>
             <configuration>
               <rules>
-                <requireJavaVersion><version>[17,)</version><message>RaftKV builds with JDK 17 or newer; set JAVA_HOME to one.</message></requireJavaVersion>
-                <requireMavenVersion><version>[3.9,)</version><message>Use ./mvnw, which brings the Maven version the build is tested with.</message></requireMavenVersion>
+                <requireJavaVersion><version>[25,)</version><message>RaftKV builds with JDK 25 or newer; set JAVA_HOME to one.</message></requireJavaVersion>
+                <requireMavenVersion><version>[3.10,)</version><message>Use ./mvnw, which brings the Maven version the build is tested with.</message></requireMavenVersion>
                 <banDuplicatePomDependencyVersions/>
               </rules>
             </configuration>
@@ -359,7 +366,7 @@
           <ratchetFrom>${format.since}</ratchetFrom>
           <java>
             <!-- Also removes unused imports. -->
-            <palantirJavaFormat><version>2.80.0</version></palantirJavaFormat>
+            <palantirJavaFormat><version>2.103.0</version></palantirJavaFormat>
           </java>
         </configuration>
       </plugin>

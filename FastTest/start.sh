@@ -210,33 +210,27 @@ find_jdk() {
     # macOS and version managers put a stub into PATH.
     [ -f "$in_path/release" ] || in_path=$(javac -J-XshowSettings:properties -version 2>&1 </dev/null | sed -n 's/^ *java\.home = //p')
     for jdk in "${JAVA_HOME:-}" "$in_path" /usr/lib/jvm/*; do
-        [ "$(jdk_version "$jdk")" -ge 17 ] && return 0
+        [ "$(jdk_version "$jdk")" -ge 25 ] && return 0
     done
     return 1
 }
 
 install_jdk() {
-    command -v apt-get >/dev/null || fail "there is no JDK 17 or newer and no apt-get: install a JDK and start again"
+    command -v apt-get >/dev/null || fail "there is no JDK 25 or newer and no apt-get: install a JDK and start again"
     as_root=
     if [ "$(id -u)" != 0 ]; then
-        command -v sudo >/dev/null || fail "there is no JDK; as root: apt-get install openjdk-17-jdk-headless"
+        command -v sudo >/dev/null || fail "there is no JDK 25 or newer; as root: apt-get install openjdk-25-jdk-headless"
         as_root=sudo
     fi
-    say "there is no JDK 17 or newer: installing the newest package openjdk-N-jdk-headless by ${as_root:+sudo }apt-get"
+    say "there is no JDK 25 or newer: installing openjdk-25-jdk-headless by ${as_root:+sudo }apt-get"
     if [ -t 0 ]; then
         printf 'install it? [Y/n] ' >&2
         read -r answer || answer=n
         case $answer in '' | [Yy]*) ;; *) fail "nothing was installed" ;; esac
     fi
     $as_root apt-get update -qq </dev/null >&2 || say "apt-get update failed; going on with the lists that are there"
-    for version in 25 21 17; do
-        if apt-cache show "openjdk-$version-jdk-headless" >/dev/null 2>&1; then
-            $as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq \
-                "openjdk-$version-jdk-headless" </dev/null >&2 || fail "apt-get could not install openjdk-$version-jdk-headless"
-            return
-        fi
-    done
-    fail "apt-get knows no openjdk-17-jdk-headless or newer: install a JDK 17 and start again"
+    $as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq openjdk-25-jdk-headless </dev/null >&2 ||
+        fail "apt-get could not install openjdk-25-jdk-headless: install another JDK 25, set JAVA_HOME, and start again"
 }
 
 # The jar is missing, or names another commit, or a source is newer than it.

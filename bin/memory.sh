@@ -23,7 +23,7 @@ elastic="-Draftkv.heap.elastic=true -XX:MaxNewSize=200m -XX:MinHeapFreeRatio=30 
 
 # For a node in a small container. The optimizing compiler alone can take 60 MiB, and code that runs only during the start 5 MiB. At their own
 # address, archived classes stay pages of a file, which the system can drop.
-frugal="-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=10 -XX:ParallelGCThreads=2 -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0"
+frugal="-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=10 -XX:ParallelGCThreads=2 -XX:ArchiveRelocationMode=0"
 
 # A thread of the optimizing compiler can take 42 MiB, and a large host has 12 of them. A node without room for all gets one.
 few_compilers=-XX:CICompilerCount=2 all_compilers_mib=512

@@ -13,9 +13,9 @@
 
   <properties>
     <raftkv.javaModule>io.raftkv.spring</raftkv.javaModule>
-    <spring-boot.version>4.2.0</spring-boot.version>
-    <spring-boot3.version>3.5.7</spring-boot3.version>
-    <shedlock.version>7.7.0</shedlock.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
+    <spring-boot3.version>3.5.16</spring-boot3.version>
+    <shedlock.version>7.12.0</shedlock.version>
     <!-- Later versions of the test kit are not published. -->
     <shedlock-kit.version>6.6.1</shedlock-kit.version>
   </properties>

@@ -11,7 +11,7 @@
   <description>Moves data: backup, archive, import, mirror, and the sharing of a database</description>
 
   <properties>
-    <aws.version>2.59.7</aws.version>
+    <aws.version>2.61.10</aws.version>
   </properties>
 
   <dependencies>

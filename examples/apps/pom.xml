@@ -8,12 +8,12 @@
   <version>1</version>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- Chooses the versions of Spring, Lettuce and JUnit. -->
-    <spring-boot.version>4.2.0</spring-boot.version>
-    <shedlock.version>7.7.0</shedlock.version>
-    <redisson.version>4.8.0</redisson.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
+    <shedlock.version>7.10.1</shedlock.version>
+    <redisson.version>4.9.0</redisson.version>
     <jedis.version>8.0.2</jedis.version>
     <bucket4j.version>8.19.0</bucket4j.version>
   </properties>
@@ -41,16 +41,16 @@
 
   <build>
     <plugins>
-      <plugin><artifactId>maven-resources-plugin</artifactId><version>3.3.1</version></plugin>
+      <plugin><artifactId>maven-resources-plugin</artifactId><version>3.5.0</version></plugin>
       <plugin>
-        <artifactId>maven-compiler-plugin</artifactId><version>3.14.1</version>
+        <artifactId>maven-compiler-plugin</artifactId><version>3.16.0</version>
         <configuration><parameters>true</parameters></configuration>
       </plugin>
       <plugin>
-        <artifactId>maven-surefire-plugin</artifactId><version>3.5.4</version>
+        <artifactId>maven-surefire-plugin</artifactId><version>3.7.0</version>
         <configuration><argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx512m</argLine></configuration>
       </plugin>
-      <plugin><artifactId>maven-jar-plugin</artifactId><version>3.4.2</version></plugin>
+      <plugin><artifactId>maven-jar-plugin</artifactId><version>3.5.1</version></plugin>
       <plugin>
         <!-- For run-sentinel. -->
         <artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version>

@@ -16,7 +16,7 @@
     <raftkv.javaModule>io.raftkv.examples.kotlin</raftkv.javaModule>
     <!-- The daemon of the compiler would outlive the build. -->
     <kotlin.compiler.daemon>false</kotlin.compiler.daemon>
-    <kotlin.version>2.2.21</kotlin.version>
+    <kotlin.version>2.5.0</kotlin.version>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
 
@@ -46,7 +46,7 @@
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
         <configuration>
-          <kotlin><ktfmt><version>0.53</version><style>KOTLINLANG</style><maxWidth>120</maxWidth></ktfmt></kotlin>
+          <kotlin><ktfmt><version>0.64</version><style>KOTLINLANG</style><maxWidth>120</maxWidth></ktfmt></kotlin>
         </configuration>
       </plugin>
     </plugins>

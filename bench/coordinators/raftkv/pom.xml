@@ -7,6 +7,6 @@
   <dependencies>
     <dependency><groupId>io.raftkv.bench</groupId><artifactId>coordinators-harness</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>callback-api</artifactId><version>0.5.0</version></dependency>
-    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>2.0.17</version><scope>runtime</scope></dependency>
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>2.0.20</version><scope>runtime</scope></dependency>
   </dependencies>
 </project>

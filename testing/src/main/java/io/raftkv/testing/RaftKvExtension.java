@@ -6,6 +6,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Parameter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.stream.Stream;
@@ -56,6 +57,7 @@ public final class RaftKvExtension implements ParameterResolver, AfterEachCallba
     }
 
     @Override
+    @SuppressWarnings("deprecation") // JUnit 5 has no computeIfAbsent.
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
         Optional<Integer> size = parameter.findAnnotation(Nodes.class).map(Nodes::value);
         Class<?> type = parameter.getParameter().getType();
@@ -67,7 +69,8 @@ public final class RaftKvExtension implements ParameterResolver, AfterEachCallba
         Optional<Started> cluster = Optional.ofNullable(store.get(TestingCluster.class, Started.class));
         Started started = type == TestingCluster.class
                 ? cluster.orElseThrow()
-                : store.getOrComputeIfAbsent(type, key -> coordinator(cluster, size(type, all)), Started.class);
+                : Objects.requireNonNull(
+                        store.getOrComputeIfAbsent(type, key -> coordinator(cluster, size(type, all)), Started.class));
         if (size.isPresent() && size.get() != started.size()) {
             throw new ParameterResolutionException(
                     "@Nodes(" + size.get() + ") comes too late: an earlier method has started the "

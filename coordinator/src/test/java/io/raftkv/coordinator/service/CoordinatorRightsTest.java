@@ -121,8 +121,10 @@ class CoordinatorRightsTest {
     void strangersGetNothing() throws Exception {
         allow();
         for (CommandSpec row : rows()) {
-            assertThat(ask(false, requests(row))).as(row.name()).allSatisfy(reply -> assertThat(reply.errorMessage())
-                    .containsAnyOf("NOAUTH", "Protocol error: unauthenticated"));
+            assertThat(ask(false, requests(row)))
+                    .as(row.name())
+                    .allSatisfy(reply -> assertThat(reply.errorMessage())
+                            .containsAnyOf("NOAUTH", "Protocol error: unauthenticated"));
         }
     }
 
@@ -130,8 +132,9 @@ class CoordinatorRightsTest {
     void aUserNeedsTheRightToEachCommand() throws Exception {
         for (CommandSpec row : rows()) {
             allow("+@all", "-" + row.name());
-            assertThat(ask(true, requests(row))).as(row.name()).allSatisfy(reply -> assertThat(reply.errorMessage())
-                    .startsWith("NOPERM"));
+            assertThat(ask(true, requests(row)))
+                    .as(row.name())
+                    .allSatisfy(reply -> assertThat(reply.errorMessage()).startsWith("NOPERM"));
         }
     }
 
@@ -245,8 +248,9 @@ class CoordinatorRightsTest {
         allow("+@all");
         for (CommandSpec row : rows()) {
             if (row.flags().contains(CoordinatorCommands.INTERNAL)) {
-                assertThat(ask(true, requests(row))).as(row.name()).allSatisfy(reply -> assertThat(reply.errorMessage())
-                        .startsWith("NOPERM"));
+                assertThat(ask(true, requests(row)))
+                        .as(row.name())
+                        .allSatisfy(reply -> assertThat(reply.errorMessage()).startsWith("NOPERM"));
             }
         }
     }

@@ -87,8 +87,11 @@ public final class KvHandler implements RespHandler {
                 messages, new MemoryGate(memory, () -> shards.table.groups().size(), this::executeNow)));
         tools = new ToolCommands(shards, config, shared, statistics, activity, monitors, pause, messages, gate);
         table = shards.table;
-        sharedDatabase = new SharedDatabase(table, config.operation().sharedDatabase(), values -> shared.store(values)
-                .thenCompose(stored -> messages.peers().ask(READ_SETTINGS)));
+        sharedDatabase = new SharedDatabase(
+                table,
+                config.operation().sharedDatabase(),
+                values -> shared.store(values)
+                        .thenCompose(stored -> messages.peers().ask(READ_SETTINGS)));
         tables = new CommandTables(shards, messages, tools, statistics, monitors, gate, sharedDatabase);
         tables.explainWrongPorts(WrongPort.advice(config));
     }

@@ -19,7 +19,7 @@ final class LoopTimes {
 
     /** Threads: a loop. */
     void addCurrentThread() {
-        lastNanos.putIfAbsent(Thread.currentThread().getId(), -1L);
+        lastNanos.putIfAbsent(Thread.currentThread().threadId(), -1L);
     }
 
     /** Returns how many cores the loops can use. */

@@ -202,26 +202,31 @@ public final class ToolCommands {
         ClientCounts counts = messages.counts();
         InfoCommand info = new InfoCommand(shards, statistics, activity, counts, port, () -> role(isCluster));
         info.add("Server", text -> text.line("availability_zone", zone));
-        info.add("Clients", text -> text.line(
-                        "blocked_clients", info.sum(ShardGroup::blockedRequests) + pause.heldClients())
-                .line("tracking_clients", counts.trackingClients())
-                .line("pubsub_clients", messages.subscribers())
-                .line("watching_clients", counts.watchingClients())
-                .line("total_watched_keys", counts.watchedKeys())
-                .line("total_blocking_keys", info.sum(ShardGroup::awaitedKeys)));
+        info.add(
+                "Clients",
+                text -> text.line("blocked_clients", info.sum(ShardGroup::blockedRequests) + pause.heldClients())
+                        .line("tracking_clients", counts.trackingClients())
+                        .line("pubsub_clients", messages.subscribers())
+                        .line("watching_clients", counts.watchingClients())
+                        .line("total_watched_keys", counts.watchedKeys())
+                        .line("total_blocking_keys", info.sum(ShardGroup::awaitedKeys)));
         PubSub pubsub = messages.pubsub();
         AccessLog refusals = gate.control().log();
-        info.add("Stats", text -> text.line("pubsub_channels", pubsub.channels().size())
-                .line("pubsub_patterns", pubsub.patternCount())
-                .line("pubsubshard_channels", pubsub.shardChannels(!isCluster).size())
-                .line("tracking_total_keys", messages.notifier().trackedKeys())
-                .line("tracking_total_items", messages.notifier().rememberedKeys())
-                .line("tracking_total_prefixes", messages.notifier().trackedPrefixes())
-                .line("acl_access_denied_auth", refusals.total("auth"))
-                .line("acl_access_denied_cmd", refusals.total("command"))
-                .line("acl_access_denied_key", refusals.total("key"))
-                .line("acl_access_denied_channel", refusals.total("channel"))
-                .line("acl_access_denied_db", refusals.total("database")));
+        info.add(
+                "Stats",
+                text -> text.line("pubsub_channels", pubsub.channels().size())
+                        .line("pubsub_patterns", pubsub.patternCount())
+                        .line(
+                                "pubsubshard_channels",
+                                pubsub.shardChannels(!isCluster).size())
+                        .line("tracking_total_keys", messages.notifier().trackedKeys())
+                        .line("tracking_total_items", messages.notifier().rememberedKeys())
+                        .line("tracking_total_prefixes", messages.notifier().trackedPrefixes())
+                        .line("acl_access_denied_auth", refusals.total("auth"))
+                        .line("acl_access_denied_cmd", refusals.total("command"))
+                        .line("acl_access_denied_key", refusals.total("key"))
+                        .line("acl_access_denied_channel", refusals.total("channel"))
+                        .line("acl_access_denied_db", refusals.total("database")));
         return info;
     }
 

@@ -101,20 +101,9 @@ enum IoType {
         return standard;
     }
 
-    /**
-     * Returns whether Java loads native libraries without printing a warning. From Java 24 on, this needs the flag
-     * {@code --enable-native-access}.
-     */
+    /** Returns whether Java loads native libraries without a warning. That needs {@code --enable-native-access}. */
     private static boolean canLoadLibraries() {
-        if (Runtime.version().feature() < 24) {
-            return true;
-        }
-        try {
-            // Java 17 does not have this method.
-            return (boolean) Module.class.getMethod("isNativeAccessEnabled").invoke(NetUtil.class.getModule());
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException(e);
-        }
+        return NetUtil.class.getModule().isNativeAccessEnabled();
     }
 
     /** Returns the implementation that the loops of a group use. */

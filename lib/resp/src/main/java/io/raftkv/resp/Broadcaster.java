@@ -91,6 +91,7 @@ public final class Broadcaster {
         }
 
         /** See {@link Broadcaster#send}. */
+        @SuppressWarnings("ReferenceEquality") // Messages share only the same array.
         public boolean send(Receiver[] receivers, byte[]... items) {
             ServerConnection first = (ServerConnection) receivers[0].connection();
             byte[] end = items[items.length - 1];
@@ -171,7 +172,7 @@ public final class Broadcaster {
             while (next < receivers.length && count < most) {
                 Receiver receiver = receivers[next++];
                 ServerConnection connection = (ServerConnection) receiver.connection();
-                if (connection.eventLoop() == loop && receiver.isActive()) {
+                if (connection.eventLoop().equals(loop) && receiver.isActive()) {
                     messages.forEach(connection::deliver);
                     count++;
                 }

@@ -58,7 +58,7 @@ final class SlowReaders {
             ServerConnection slowest = unread.keySet().iterator().next();
             set(slowest, 0);
             EventLoop its = slowest.eventLoop();
-            if (its != loop && !leaving.containsKey(its)) {
+            if (!its.equals(loop) && !leaving.containsKey(its)) {
                 slowest.runOnLoop(() -> takeLeaving(its).forEach(ServerConnection::closeAsSlowest));
             }
             leaving.computeIfAbsent(its, first -> new HashSet<>()).add(slowest);

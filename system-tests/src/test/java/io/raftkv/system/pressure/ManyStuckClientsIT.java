@@ -66,8 +66,9 @@ class ManyStuckClientsIT {
             client.write("ECHO " + "x".repeat(60_000));
             client.flush();
         }
-        Processes.patiently().failFast(node::assertHealthy).until(() -> Files.readString(node.log)
-                .contains("bytes of its commands wait"));
+        Processes.patiently()
+                .failFast(node::assertHealthy)
+                .until(() -> Files.readString(node.log).contains("bytes of its commands wait"));
         assertServes();
     }
 
