@@ -26,8 +26,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: all commands are immutable.
  */
 public sealed interface Command {
-    <T> T dispatch(Handler<T> handler);
-
     /** Returns the feature that has added this command. Only clusters with it may write the command to the log. */
     default Feature feature() {
         return Feature.STRINGS;
@@ -36,109 +34,6 @@ public sealed interface Command {
     /** Returns what takes the place of this command in a cluster of a level. Most commands have no older form. */
     default Command forLevel(int clusterLevel) {
         return this;
-    }
-
-    /** Has one method for each command, so that a missing case does not compile. */
-    interface Handler<T> {
-        T startSession(StartSession command);
-
-        T setSlotInSession(SetSlotInSession command);
-
-        T changeSlot(ChangeSlot command);
-
-        T leaveMember(LeaveMember command);
-
-        T joinQueue(JoinQueue command);
-
-        T leaveQueue(LeaveQueue command);
-
-        T shareLock(ShareLock command);
-
-        T joinWithData(JoinWithData command);
-
-        T beginPeriod(BeginPeriod command);
-
-        T tryLock(TryLock command);
-
-        T takePeriod(TakePeriod command);
-
-        T endPeriod(EndPeriod command);
-
-        T removeService(RemoveService command);
-
-        T openSession(OpenSession command);
-
-        T closeSession(CloseSession command);
-
-        T expireSessions(ExpireSessions command);
-
-        T joinMember(JoinMember command);
-
-        T elect(Elect command);
-
-        T setSlot(SetSlot command);
-
-        T joinGroups(JoinGroups command);
-
-        T leaveGroups(LeaveGroups command);
-
-        T moveShard(MoveShard command);
-
-        T bindServer(BindServer command);
-
-        T activate(Activate command);
-
-        T placeShard(PlaceShard command);
-
-        T replaceServer(ReplaceServer command);
-
-        T raiseLevel(RaiseLevel command);
-
-        T changeNodes(ChangeNodes command);
-
-        T refuse(Refuse command);
-
-        T completeNodeChange(CompleteNodeChange command);
-
-        T updateNode(UpdateNode command);
-
-        T recoverNodes(RecoverNodes command);
-
-        T setUser(SetUser command);
-
-        T deleteUsers(DeleteUsers command);
-
-        T changeSettings(ChangeSettings command);
-
-        T editSettings(EditSettings command);
-
-        T noteBackup(NoteBackup command);
-
-        T raiseCounters(RaiseCounters command);
-
-        T describeServer(DescribeServer command);
-
-        T forceJoin(ForceJoin command);
-
-        T replaceDead(ReplaceDead command);
-
-        T setReplaceAfter(SetReplaceAfter command);
-
-        T changeLayout(LayoutChange command);
-
-        T setBalance(SetBalance command);
-
-        T unpinShard(UnpinShard command);
-
-        T plannedSplit(PlannedSplit command);
-
-        T plannedMove(PlannedMove command);
-
-        T bindNode(BindNode command);
-
-        T setNodeGoal(SetNodeGoal command);
-
-        T placeNodes(PlaceNodes command);
     }
 
     /** Opens a session. The result is the session's id and the number of the last event before it. */
@@ -150,30 +45,15 @@ public sealed interface Command {
                         + Limits.MAX_SESSION_TIMEOUT_MS + " ms, not " + timeoutMs);
             }
         }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.openSession(this);
-        }
     }
 
     /** Ends a session at the request of its client. */
-    record CloseSession(long session) implements Command {
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.closeSession(this);
-        }
-    }
+    record CloseSession(long session) implements Command {}
 
     /** Ends sessions whose clients have sent no heartbeat for too long, in this order. Only the leader proposes it. */
     record ExpireSessions(List<Long> sessions) implements Command {
         public ExpireSessions {
             sessions = List.copyOf(sessions);
-        }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.expireSessions(this);
         }
     }
 
@@ -182,20 +62,10 @@ public sealed interface Command {
         public JoinMember {
             Names.checkMemberAddress(address);
         }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.joinMember(this);
-        }
     }
 
     /** Claims the leadership of a service. The higher epoch wins. */
-    record Elect(long session, int epoch) implements Command {
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.elect(this);
-        }
-    }
+    record Elect(long session, int epoch) implements Command {}
 
     /** Writes a slot. */
     record SetSlot(
@@ -208,11 +78,6 @@ public sealed interface Command {
         public SetSlot {
             Names.checkService(service);
             Names.checkSlot(index, text);
-        }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.setSlot(this);
         }
     }
 
@@ -227,11 +92,6 @@ public sealed interface Command {
             groups = Collections.unmodifiableSortedMap(copy);
             Names.checkGroups(groups);
         }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.joinGroups(this);
-        }
     }
 
     /** Removes groups, and gives their shards to the other groups. */
@@ -239,20 +99,10 @@ public sealed interface Command {
         public LeaveGroups {
             gids = List.copyOf(gids);
         }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.leaveGroups(this);
-        }
     }
 
     /** Gives one shard to another group, and pins it for the planner. The next join or leave may move the shard again. */
-    record MoveShard(int shard, int gid) implements Command {
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.moveShard(this);
-        }
-    }
+    record MoveShard(int shard, int gid) implements Command {}
 
     /**
      * Binds an address to a server.
@@ -270,20 +120,10 @@ public sealed interface Command {
                         "a feature level is " + FeatureLevel.FIRST + ".." + FeatureLevel.MAX + ", not " + featureLevel);
             }
         }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.bindServer(this);
-        }
     }
 
     /** Writes the initial configuration of a shard's Raft group. It is written once and never changes. */
-    record Activate(int shard) implements Command {
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.activate(this);
-        }
-    }
+    record Activate(int shard) implements Command {}
 
     /** Reports which servers hold a shard. A report of an older configuration has no effect. */
     record PlaceShard(Placement placement) implements Command {
@@ -295,11 +135,6 @@ public sealed interface Command {
                 throw Refusal.error("a shard is at 1.." + Limits.MAX_GROUP_SERVERS + " servers, not at " + servers);
             }
         }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.placeShard(this);
-        }
     }
 
     /** Releases an address whose server has lost its data, so that another server can take its place. */
@@ -307,20 +142,10 @@ public sealed interface Command {
         public ReplaceServer {
             address = Names.normalAddress(address);
         }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.replaceServer(this);
-        }
     }
 
     /** Raises the level of the cluster to the level of its processes. The result is the level of the cluster. */
-    record RaiseLevel() implements Command {
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.raiseLevel(this);
-        }
-    }
+    record RaiseLevel() implements Command {}
 
     /**
      * Requests a change of the coordinator's nodes. The result is the version of the change.
@@ -334,11 +159,6 @@ public sealed interface Command {
                 throw Refusal.error("a change of the nodes needs one that joins or leaves");
             }
         }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.changeNodes(this);
-        }
     }
 
     /**
@@ -346,32 +166,17 @@ public sealed interface Command {
      *
      * @param error begins with the error code
      */
-    record Refuse(String error) implements Command {
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.refuse(this);
-        }
-    }
+    record Refuse(String error) implements Command {}
 
     /** Ends a change of the nodes, with the voters that Raft's configuration has now. Only the leader proposes it. */
     record CompleteNodeChange(long version, List<Long> voters) implements Command {
         public CompleteNodeChange {
             voters = List.copyOf(voters);
         }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.completeNodeChange(this);
-        }
     }
 
     /** Stores the new address of a coordinator node. Only the leader proposes it. */
-    record UpdateNode(Node node) implements Command {
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.updateNode(this);
-        }
-    }
+    record UpdateNode(Node node) implements Command {}
 
     /**
      * Continues after an operator has removed a lost majority of the nodes. Only the leader proposes it.
@@ -384,11 +189,6 @@ public sealed interface Command {
     record RecoverNodes(List<Long> nodes) implements Command {
         public RecoverNodes {
             nodes = List.copyOf(nodes);
-        }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.recoverNodes(this);
         }
     }
 
@@ -411,11 +211,6 @@ public sealed interface Command {
             return Feature.USERS;
         }
 
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.setUser(this);
-        }
-
         /** Returns no lines, because they contain hashes of passwords. */
         @Override
         public String toString() {
@@ -435,11 +230,6 @@ public sealed interface Command {
         @Override
         public Feature feature() {
             return Feature.USERS;
-        }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.deleteUsers(this);
         }
     }
 
@@ -494,20 +284,10 @@ public sealed interface Command {
         public Command forLevel(int clusterLevel) {
             return feature().isIn(clusterLevel) ? this : open;
         }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.startSession(this);
-        }
     }
 
     /** Writes a slot unless the session of the writer has ended. */
-    record SetSlotInSession(long session, SetSlot write) implements OfServices {
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.setSlotInSession(this);
-        }
-    }
+    record SetSlotInSession(long session, SetSlot write) implements OfServices {}
 
     /**
      * Writes or empties a slot. The result is its index, version and owner.
@@ -529,20 +309,10 @@ public sealed interface Command {
             Names.checkService(service);
             Names.checkSlot(index == FIRST_FREE && text != null ? 0 : index, text);
         }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.changeSlot(this);
-        }
     }
 
     /** Ends the membership of a session, which stays open. */
-    record LeaveMember(long session) implements OfServices {
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.leaveMember(this);
-        }
-    }
+    record LeaveMember(long session) implements OfServices {}
 
     /**
      * Appends a claim to the queue of a role, unless it is there. The result is its token, and whether it holds the role.
@@ -555,11 +325,6 @@ public sealed interface Command {
             if (label.length() > Limits.MAX_ROLE_BYTES) {
                 throw Refusal.error("a label has up to " + Limits.MAX_ROLE_BYTES + " bytes, not " + label.length());
             }
-        }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.joinQueue(this);
         }
     }
 
@@ -574,11 +339,6 @@ public sealed interface Command {
                 throw Refusal.error("only a lock can be shared, and by at least 1 holder");
             }
         }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.shareLock(this);
-        }
     }
 
     /** Like {@link JoinMember}, with data that others can read. */
@@ -588,11 +348,6 @@ public sealed interface Command {
                 throw Refusal.error(
                         "a member has up to " + Limits.MAX_MEMBER_DATA_BYTES + " bytes of data, not " + data.length());
             }
-        }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.joinWithData(this);
         }
     }
 
@@ -609,11 +364,6 @@ public sealed interface Command {
                 throw Refusal.error("a period has 1.." + Limits.MAX_PERIOD_MS + " ms, not " + lengthMs);
             }
         }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.beginPeriod(this);
-        }
     }
 
     /** Like {@link ShareLock}, for a claim that does not wait, or waits no longer. Afterwards it holds its lock, or does not exist. */
@@ -629,11 +379,6 @@ public sealed interface Command {
                 return this;
             }
             return claim.limit == 1 ? claim.join : claim;
-        }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.tryLock(this);
         }
     }
 
@@ -669,11 +414,6 @@ public sealed interface Command {
                 throw Refusal.error("a period has " + leastMs + ".." + Limits.MAX_PERIOD_MS + " ms, not " + lengthMs);
             }
         }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.takePeriod(this);
-        }
     }
 
     /**
@@ -686,30 +426,15 @@ public sealed interface Command {
             Names.checkService(service);
             Role.checkName(name);
         }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.endPeriod(this);
-        }
     }
 
     /** Removes a claim from its queue, if it is there. */
-    record LeaveQueue(long session, long claim) implements OfServices {
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.leaveQueue(this);
-        }
-    }
+    record LeaveQueue(long session, long claim) implements OfServices {}
 
     /** Removes a service without sessions, with its slots and its epoch. */
     record RemoveService(String service) implements OfServices {
         public RemoveService {
             Names.checkService(service);
-        }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.removeService(this);
         }
     }
 
@@ -723,11 +448,6 @@ public sealed interface Command {
         public Feature feature() {
             return Feature.CLUSTER_SETTINGS;
         }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.changeSettings(this);
-        }
     }
 
     /** Changes settings with their sources, if the settings still have this version. */
@@ -740,20 +460,10 @@ public sealed interface Command {
         public Feature feature() {
             return Feature.SETTING_SOURCES;
         }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.editSettings(this);
-        }
     }
 
     /** Notes a complete backup that began at this time, in ms since 1970. */
-    record NoteBackup(long timeMs) implements OfTransfers {
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.noteBackup(this);
-        }
-    }
+    record NoteBackup(long timeMs) implements OfTransfers {}
 
     /**
      * Raises the counters that are lower than those of a backup, so that this cluster issues none of their numbers again.
@@ -772,11 +482,6 @@ public sealed interface Command {
                 throw Refusal.error("tokens and versions are at most " + MAX);
             }
         }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.raiseCounters(this);
-        }
     }
 
     /** Stores the zone of a bound server, and whether it is a spare server. */
@@ -786,11 +491,6 @@ public sealed interface Command {
                 throw Refusal.error("a zone is named by 1..64 letters, digits, dots, underscores or dashes");
             }
         }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.describeServer(this);
-        }
     }
 
     /** Does the same as {@link JoinGroups}, also for groups that lose their majority with one zone. */
@@ -798,11 +498,6 @@ public sealed interface Command {
         @Override
         public Command forLevel(int clusterLevel) {
             return feature().isIn(clusterLevel) ? this : join;
-        }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.forceJoin(this);
         }
     }
 
@@ -833,11 +528,6 @@ public sealed interface Command {
             return "replace " + address + " by "
                     + (successor.equals(address) ? "the empty server at its address" : successor);
         }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.replaceDead(this);
-        }
     }
 
     /** Sets how long a server must be dead before it is replaced; 0 for never. */
@@ -848,20 +538,10 @@ public sealed interface Command {
                         "a server is replaced after 1000 ms or more, or with 0 never; not after " + ms + " ms");
             }
         }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.setReplaceAfter(this);
-        }
     }
 
     /** Begins or ends a {@link Migration}. The result is the version of the shard map. */
-    sealed interface LayoutChange extends OfSplits {
-        @Override
-        default <T> T dispatch(Handler<T> handler) {
-            return handler.changeLayout(this);
-        }
-    }
+    sealed interface LayoutChange extends OfSplits {}
 
     /** Gives the slots of a shard from {@code firstSlot} on to a shard without slots. */
     record SplitShard(int shard, int firstSlot) implements LayoutChange {}
@@ -899,31 +579,16 @@ public sealed interface Command {
                 throw Refusal.error(String.valueOf(e.getMessage()));
             }
         }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.setBalance(this);
-        }
     }
 
     /** Lets the planner move a shard that {@link MoveShard} has pinned. */
-    record UnpinShard(int shard) implements OfSplits {
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.unpinShard(this);
-        }
-    }
+    record UnpinShard(int shard) implements OfSplits {}
 
     /** Does the same as {@link SplitShard}. */
     record PlannedSplit(long mapVersion, int shard, int firstSlot, String reason) implements Planned, OfSplits {
         @Override
         public String action() {
             return "split shard " + shard + " at slot " + firstSlot;
-        }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.plannedSplit(this);
         }
     }
 
@@ -932,11 +597,6 @@ public sealed interface Command {
         @Override
         public String action() {
             return "move shard " + shard + " to group " + gid;
-        }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.plannedMove(this);
         }
     }
 
@@ -957,22 +617,12 @@ public sealed interface Command {
                 throw Refusal.error("the port of a node is at most " + NodeAddress.MAX_PORT);
             }
         }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.bindNode(this);
-        }
     }
 
     /** Lets a node retire, or serve again. */
     record SetNodeGoal(String address, NodeGoal goal) implements OfNodes {
         public SetNodeGoal {
             address = Names.normalAddress(address);
-        }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.setNodeGoal(this);
         }
     }
 
@@ -985,11 +635,6 @@ public sealed interface Command {
             implements Planned, OfNodes {
         public PlaceNodes {
             addresses = List.copyOf(addresses);
-        }
-
-        @Override
-        public <T> T dispatch(Handler<T> handler) {
-            return handler.placeNodes(this);
         }
     }
 }

@@ -28,7 +28,7 @@ import java.util.function.ToLongFunction;
  *
  * <p>Threads: the group's event loop.
  */
-sealed class CommandApplier implements Command.Handler<RespValue> permits OldRules {
+sealed class CommandApplier permits OldRules {
     private final StateData data;
     private final int leaseMs;
     /** Cluster time of the command. */
@@ -45,6 +45,62 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         this.data = data;
         this.leaseMs = leaseMs;
         this.timeMs = timeMs;
+    }
+
+    /** Returns the reply. */
+    final RespValue apply(Command command) {
+        return switch (command) {
+            case Command.StartSession c -> startSession(c);
+            case Command.SetSlotInSession c -> setSlotInSession(c);
+            case Command.ChangeSlot c -> changeSlot(c);
+            case Command.LeaveMember c -> leaveMember(c);
+            case Command.JoinQueue c -> joinQueue(c);
+            case Command.LeaveQueue c -> leaveQueue(c);
+            case Command.ShareLock c -> shareLock(c);
+            case Command.JoinWithData c -> joinWithData(c);
+            case Command.BeginPeriod c -> beginPeriod(c);
+            case Command.TryLock c -> tryLock(c);
+            case Command.TakePeriod c -> takePeriod(c);
+            case Command.EndPeriod c -> endPeriod(c);
+            case Command.RemoveService c -> removeService(c);
+            case Command.OpenSession c -> openSession(c);
+            case Command.CloseSession c -> closeSession(c);
+            case Command.ExpireSessions c -> expireSessions(c);
+            case Command.JoinMember c -> joinMember(c);
+            case Command.Elect c -> elect(c);
+            case Command.SetSlot c -> setSlot(c);
+            case Command.JoinGroups c -> joinGroups(c);
+            case Command.LeaveGroups c -> leaveGroups(c);
+            case Command.MoveShard c -> moveShard(c);
+            case Command.BindServer c -> bindServer(c);
+            case Command.Activate c -> activate(c);
+            case Command.PlaceShard c -> placeShard(c);
+            case Command.ReplaceServer c -> replaceServer(c);
+            case Command.RaiseLevel _ -> raiseLevel();
+            case Command.ChangeNodes c -> changeNodes(c);
+            case Command.Refuse c -> refuse(c);
+            case Command.CompleteNodeChange c -> completeNodeChange(c);
+            case Command.UpdateNode c -> updateNode(c);
+            case Command.RecoverNodes c -> recoverNodes(c);
+            case Command.SetUser c -> setUser(c);
+            case Command.DeleteUsers c -> deleteUsers(c);
+            case Command.ChangeSettings c -> changeSettings(c);
+            case Command.EditSettings c -> editSettings(c);
+            case Command.NoteBackup c -> noteBackup(c);
+            case Command.RaiseCounters c -> raiseCounters(c);
+            case Command.DescribeServer c -> describeServer(c);
+            case Command.ForceJoin c -> forceJoin(c);
+            case Command.ReplaceDead c -> replaceDead(c);
+            case Command.SetReplaceAfter c -> setReplaceAfter(c);
+            case Command.LayoutChange c -> changeLayout(c);
+            case Command.SetBalance c -> setBalance(c);
+            case Command.UnpinShard c -> unpinShard(c);
+            case Command.PlannedSplit c -> plannedSplit(c);
+            case Command.PlannedMove c -> plannedMove(c);
+            case Command.BindNode c -> bindNode(c);
+            case Command.SetNodeGoal c -> setNodeGoal(c);
+            case Command.PlaceNodes c -> placeNodes(c);
+        };
     }
 
     /** Ends the command, and reports what it has changed. */
@@ -99,8 +155,7 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         data.lastRemovedEvent = Math.max(data.lastRemovedEvent, removed.events().lastSeq());
     }
 
-    @Override
-    public RespValue removeService(Command.RemoveService command) {
+    private RespValue removeService(Command.RemoveService command) {
         String name = command.service();
         if (name.equals(ShardRouting.SERVICE)) {
             throw Refusal.refused("service " + name + " belongs to the KV servers");
@@ -128,8 +183,7 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         return session;
     }
 
-    @Override
-    public RespValue openSession(Command.OpenSession command) {
+    private RespValue openSession(Command.OpenSession command) {
         if (data.sessions.size() >= Limits.MAX_SESSIONS) {
             throw Refusal.busy("there are " + Limits.MAX_SESSIONS + " sessions; retry later");
         }
@@ -140,8 +194,7 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
                 RespValue.integer(id), RespValue.integer(service.events().lastSeq()));
     }
 
-    @Override
-    public RespValue startSession(Command.StartSession command) {
+    private RespValue startSession(Command.StartSession command) {
         if (data.nextSession < Command.StartSession.MIN_ID) {
             data.nextSession = Math.max(data.nextSession, command.firstId());
         }
@@ -151,14 +204,12 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
                 opened.get(0), opened.get(1), RespValue.integer(service.epoch()), RespValue.integer(service.leader()));
     }
 
-    @Override
-    public RespValue closeSession(Command.CloseSession command) {
+    private RespValue closeSession(Command.CloseSession command) {
         end(command.session());
         return RespValue.ok();
     }
 
-    @Override
-    public RespValue expireSessions(Command.ExpireSessions command) {
+    private RespValue expireSessions(Command.ExpireSessions command) {
         command.sessions().forEach(this::end);
         return RespValue.ok();
     }
@@ -192,13 +243,11 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         }
     }
 
-    @Override
-    public RespValue joinMember(Command.JoinMember command) {
+    private RespValue joinMember(Command.JoinMember command) {
         return join(command, Bytes.EMPTY);
     }
 
-    @Override
-    public RespValue joinWithData(Command.JoinWithData command) {
+    private RespValue joinWithData(Command.JoinWithData command) {
         return join(command.join(), command.data());
     }
 
@@ -231,8 +280,7 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         return Names.memberAddress(service, address);
     }
 
-    @Override
-    public RespValue leaveMember(Command.LeaveMember command) {
+    private RespValue leaveMember(Command.LeaveMember command) {
         ServiceSession session = session(command.session());
         leave(session);
         replace(session.withMember(null));
@@ -248,18 +296,15 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         }
     }
 
-    @Override
-    public RespValue joinQueue(Command.JoinQueue command) {
+    private RespValue joinQueue(Command.JoinQueue command) {
         return claim(command, 1);
     }
 
-    @Override
-    public RespValue shareLock(Command.ShareLock command) {
+    private RespValue shareLock(Command.ShareLock command) {
         return claim(command.join(), command.limit());
     }
 
-    @Override
-    public RespValue tryLock(Command.TryLock command) {
+    private RespValue tryLock(Command.TryLock command) {
         Command.JoinQueue join = command.claim().join();
         RoleQueues roles = service(session(join.session()).service()).roles;
         if (!roles.mustWait(join, command.claim().limit())) {
@@ -274,13 +319,11 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         return service.roles.join(command, limit, total(each -> each.roles.bytes()), this::nextToken);
     }
 
-    @Override
-    public RespValue beginPeriod(Command.BeginPeriod command) {
+    private RespValue beginPeriod(Command.BeginPeriod command) {
         return data.periods.begin(command, timeMs);
     }
 
-    @Override
-    public RespValue takePeriod(Command.TakePeriod command) {
+    private RespValue takePeriod(Command.TakePeriod command) {
         Service service = data.services.get(command.service());
         if (service == null || !service.roles.isHeld(command.token())) {
             throw notHeld(command.token());
@@ -288,8 +331,7 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         return data.periods.take(command, service.roles::isHeld, timeMs);
     }
 
-    @Override
-    public RespValue endPeriod(Command.EndPeriod command) {
+    private RespValue endPeriod(Command.EndPeriod command) {
         return RespValue.integer(data.periods.end(command) ? 1 : 0);
     }
 
@@ -303,28 +345,24 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         return data.lastToken;
     }
 
-    @Override
-    public RespValue leaveQueue(Command.LeaveQueue command) {
+    private RespValue leaveQueue(Command.LeaveQueue command) {
         service(session(command.session()).service()).roles.leave(command.session(), command.claim());
         return RespValue.ok();
     }
 
-    @Override
-    public RespValue elect(Command.Elect command) {
+    private RespValue elect(Command.Elect command) {
         ServiceSession session = session(command.session());
         return service(session.service()).elect(session, command.epoch(), data.level);
     }
 
-    @Override
-    public RespValue setSlot(Command.SetSlot command) {
+    RespValue setSlot(Command.SetSlot command) {
         Service service = service(command.service());
         service.checkEpoch(command.claim());
         service.slots.set(command, total(each -> each.slots.textBytes()), data.level);
         return RespValue.ok();
     }
 
-    @Override
-    public RespValue changeSlot(Command.ChangeSlot command) {
+    private RespValue changeSlot(Command.ChangeSlot command) {
         if (command.owner() != 0 && !session(command.owner()).service().equals(command.service())) {
             throw Refusal.error("session " + command.owner() + " belongs to another service");
         }
@@ -343,33 +381,28 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         return total;
     }
 
-    @Override
-    public RespValue setSlotInSession(Command.SetSlotInSession command) {
+    private RespValue setSlotInSession(Command.SetSlotInSession command) {
         session(command.session());
         return setSlot(command.write());
     }
 
-    @Override
-    public RespValue joinGroups(Command.JoinGroups command) {
+    private RespValue joinGroups(Command.JoinGroups command) {
         data.planner.checkZones(command, data.shards.ids());
         data.shards.join(command);
         return mapChanged();
     }
 
-    @Override
-    public RespValue forceJoin(Command.ForceJoin command) {
+    private RespValue forceJoin(Command.ForceJoin command) {
         data.shards.join(command.join());
         return mapChanged();
     }
 
-    @Override
-    public RespValue leaveGroups(Command.LeaveGroups command) {
+    private RespValue leaveGroups(Command.LeaveGroups command) {
         data.shards.leave(command);
         return mapChanged();
     }
 
-    @Override
-    public RespValue moveShard(Command.MoveShard command) {
+    private RespValue moveShard(Command.MoveShard command) {
         data.shards.move(command);
         if (Feature.SPLITS.isIn(data.level)) {
             data.planner.balancing = data.planner.balancing.pinned(command.shard(), command.gid());
@@ -377,8 +410,7 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         return mapChanged();
     }
 
-    @Override
-    public RespValue changeLayout(Command.LayoutChange command) {
+    private RespValue changeLayout(Command.LayoutChange command) {
         List<Migration> running = data.shards.current().layout().migrations();
         if (!data.shards.changeLayout(command)) {
             return RespValue.integer(data.shards.current().version());
@@ -392,28 +424,24 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         return mapChanged();
     }
 
-    @Override
-    public RespValue setBalance(Command.SetBalance command) {
+    private RespValue setBalance(Command.SetBalance command) {
         Balancing before = data.planner.balancing;
         data.planner.balancing = before.with(before.settings().with(command.name(), command.value()));
         return RespValue.ok();
     }
 
-    @Override
-    public RespValue unpinShard(Command.UnpinShard command) {
+    private RespValue unpinShard(Command.UnpinShard command) {
         data.planner.balancing = data.planner.balancing.unpinned(command.shard());
         return RespValue.ok();
     }
 
-    @Override
-    public RespValue plannedSplit(Command.PlannedSplit command) {
+    private RespValue plannedSplit(Command.PlannedSplit command) {
         checkBalancing(command);
         data.shards.changeLayout(new Command.SplitShard(command.shard(), command.firstSlot()));
         return done(command);
     }
 
-    @Override
-    public RespValue plannedMove(Command.PlannedMove command) {
+    private RespValue plannedMove(Command.PlannedMove command) {
         checkBalancing(command);
         List<Integer> before = data.shards.current().gids();
         data.shards.move(new Command.MoveShard(command.shard(), command.gid()));
@@ -444,8 +472,7 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         return RespValue.integer(number);
     }
 
-    @Override
-    public RespValue bindServer(Command.BindServer command) {
+    private RespValue bindServer(Command.BindServer command) {
         refuseBelowLevel(command.address(), command.featureLevel());
         data.shards.bind(command);
         if (data.shards.setLevel(command.server(), command.featureLevel())) {
@@ -454,8 +481,7 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         return RespValue.ok();
     }
 
-    @Override
-    public RespValue bindNode(Command.BindNode command) {
+    private RespValue bindNode(Command.BindNode command) {
         Command.BindServer bind = command.bind();
         refuseBelowLevel(bind.address(), bind.featureLevel());
         if (data.shards.prepareAddress(bind, data::isUp)) {
@@ -466,14 +492,12 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         return RespValue.ok();
     }
 
-    @Override
-    public RespValue setNodeGoal(Command.SetNodeGoal command) {
+    private RespValue setNodeGoal(Command.SetNodeGoal command) {
         data.nodes.set(command, data.inventory());
         return RespValue.ok();
     }
 
-    @Override
-    public RespValue placeNodes(Command.PlaceNodes command) {
+    private RespValue placeNodes(Command.PlaceNodes command) {
         if (data.shards.current().version() != command.mapVersion()) {
             throw Refusal.refused("the shard map has changed");
         }
@@ -487,8 +511,7 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         }
     }
 
-    @Override
-    public RespValue raiseLevel(Command.RaiseLevel command) {
+    private RespValue raiseLevel() {
         FeatureLevels levels = data.levels();
         List<String> older = levels.older();
         if (!older.isEmpty()) {
@@ -502,31 +525,26 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         return inform(Event.Kind.LEVEL, data.level);
     }
 
-    @Override
-    public RespValue activate(Command.Activate command) {
+    private RespValue activate(Command.Activate command) {
         return data.shards.activate(command, leaseMs).toReply();
     }
 
-    @Override
-    public RespValue placeShard(Command.PlaceShard command) {
+    RespValue placeShard(Command.PlaceShard command) {
         data.shards.place(command.placement());
         return RespValue.ok();
     }
 
-    @Override
-    public RespValue replaceServer(Command.ReplaceServer command) {
+    private RespValue replaceServer(Command.ReplaceServer command) {
         data.shards.replace(command);
         return mapChanged();
     }
 
-    @Override
-    public RespValue describeServer(Command.DescribeServer command) {
+    private RespValue describeServer(Command.DescribeServer command) {
         data.planner.describe(command, data.shards.ids().values());
         return RespValue.ok();
     }
 
-    @Override
-    public RespValue replaceDead(Command.ReplaceDead command) {
+    private RespValue replaceDead(Command.ReplaceDead command) {
         Inventory now = data.inventory();
         Inventory.Server dead = now.servers().get(command.address());
         Inventory.Server successor = now.servers().get(command.successor());
@@ -545,14 +563,12 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         return done(command);
     }
 
-    @Override
-    public RespValue setReplaceAfter(Command.SetReplaceAfter command) {
+    private RespValue setReplaceAfter(Command.SetReplaceAfter command) {
         data.planner.replaceAfterMs = command.ms();
         return RespValue.ok();
     }
 
-    @Override
-    public RespValue changeNodes(Command.ChangeNodes command) {
+    private RespValue changeNodes(Command.ChangeNodes command) {
         Node joins = command.joins();
         if (joins != null) {
             refuseBelowLevel(joins.toString(), joins.level());
@@ -565,20 +581,17 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         return RespValue.integer(version);
     }
 
-    @Override
-    public RespValue refuse(Command.Refuse command) {
+    private RespValue refuse(Command.Refuse command) {
         throw new Refusal(command.error());
     }
 
-    @Override
-    public RespValue completeNodeChange(Command.CompleteNodeChange command) {
+    private RespValue completeNodeChange(Command.CompleteNodeChange command) {
         data.members.complete(command);
         rosterHasChanged = true;
         return RespValue.ok();
     }
 
-    @Override
-    public RespValue updateNode(Command.UpdateNode command) {
+    private RespValue updateNode(Command.UpdateNode command) {
         refuseBelowLevel(command.node().toString(), command.node().level());
         Node before = data.members.node(command.node().id());
         data.members.update(command.node());
@@ -589,8 +602,7 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         return RespValue.ok();
     }
 
-    @Override
-    public RespValue recoverNodes(Command.RecoverNodes command) {
+    private RespValue recoverNodes(Command.RecoverNodes command) {
         data.members.recover(command.nodes());
         rosterHasChanged = true;
         List.copyOf(data.sessions.keySet()).forEach(this::end);
@@ -611,8 +623,7 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         return RespValue.ok();
     }
 
-    @Override
-    public RespValue setUser(Command.SetUser command) {
+    private RespValue setUser(Command.SetUser command) {
         UserLines users = data.users;
         if (!Objects.equals(users.lines().get(command.name()), command.expected())) {
             throw new Refusal(Refusal.CHANGED + " user " + command.name() + " was changed at the same time; retry");
@@ -629,8 +640,7 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         return RespValue.ok();
     }
 
-    @Override
-    public RespValue deleteUsers(Command.DeleteUsers command) {
+    private RespValue deleteUsers(Command.DeleteUsers command) {
         UserLines changed = data.users.without(command.names());
         int deleted = data.users.lines().size() - changed.lines().size();
         if (deleted > 0) {
@@ -639,8 +649,7 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         return RespValue.integer(deleted);
     }
 
-    @Override
-    public RespValue changeSettings(Command.ChangeSettings command) {
+    private RespValue changeSettings(Command.ChangeSettings command) {
         SortedMap<String, SettingSource> sources = new TreeMap<>();
         if (Feature.SETTING_SOURCES.isIn(data.level)) {
             command.values().keySet().forEach(name -> sources.put(name, SettingSource.COMMAND));
@@ -648,8 +657,7 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         return store(data.settings.with(command.values(), sources));
     }
 
-    @Override
-    public RespValue editSettings(Command.EditSettings command) {
+    private RespValue editSettings(Command.EditSettings command) {
         if (command.version() != data.settings.version()) {
             throw new Refusal(Refusal.CHANGED + " the settings were changed at the same time; read them again");
         }
@@ -675,15 +683,13 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         return RespValue.ok();
     }
 
-    @Override
-    public RespValue noteBackup(Command.NoteBackup command) {
+    private RespValue noteBackup(Command.NoteBackup command) {
         // The clock of the client may be ahead, and would then hide an old backup.
         data.lastBackupMs = Math.max(data.lastBackupMs, Math.min(command.timeMs(), timeMs));
         return RespValue.ok();
     }
 
-    @Override
-    public RespValue raiseCounters(Command.RaiseCounters command) {
+    private RespValue raiseCounters(Command.RaiseCounters command) {
         long added = command.epochs().keySet().stream()
                 .filter(name -> !data.services.containsKey(name))
                 .count();

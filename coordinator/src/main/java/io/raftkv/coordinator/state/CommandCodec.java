@@ -76,7 +76,7 @@ public final class CommandCodec {
 
     public static Bytes encode(Command command) {
         WireWriter out = new WireWriter().u8(command.feature().level());
-        command.dispatch(new Encoder(out));
+        write(out, command);
         return out.toBytes();
     }
 
@@ -197,345 +197,161 @@ public final class CommandCodec {
                 in.bool());
     }
 
-    private record Encoder(WireWriter out) implements Command.Handler<WireWriter> {
-
-        @Override
-        public WireWriter openSession(Command.OpenSession command) {
-            return out.u8(OPEN_SESSION).text(command.service()).i32(command.timeoutMs());
+    private static void write(WireWriter out, Command command) {
+        switch (command) {
+            case Command.OpenSession c -> out.u8(OPEN_SESSION).text(c.service()).i32(c.timeoutMs());
+            case Command.StartSession c ->
+                out.u8(START_SESSION)
+                        .text(c.open().service())
+                        .i32(c.open().timeoutMs())
+                        .i64(c.firstId());
+            case Command.CloseSession c -> out.u8(CLOSE_SESSION).i64(c.session());
+            case Command.ExpireSessions c -> out.u8(EXPIRE_SESSIONS).list(c.sessions(), WireWriter::i64);
+            case Command.JoinMember c -> fields(out.u8(JOIN_MEMBER), c);
+            case Command.JoinWithData c ->
+                fields(out.u8(JOIN_WITH_DATA), c.join()).bytes(c.data());
+            case Command.Elect c -> out.u8(ELECT).i64(c.session()).i32(c.epoch());
+            case Command.SetSlot c -> fields(out.u8(SET_SLOT), c);
+            case Command.SetSlotInSession c ->
+                fields(out.u8(SET_SLOT_IN_SESSION).i64(c.session()), c.write());
+            case Command.ChangeSlot c ->
+                out.u8(CHANGE_SLOT)
+                        .text(c.service())
+                        .i32(c.index())
+                        .optional(c.text(), WireWriter::bytes)
+                        .i64(c.version())
+                        .i64(c.owner())
+                        .i64(c.token())
+                        .bool(c.force());
+            case Command.LeaveMember c -> out.u8(LEAVE_MEMBER).i64(c.session());
+            case Command.JoinQueue c -> fields(out.u8(JOIN_QUEUE), c);
+            case Command.ShareLock c -> fields(out.u8(SHARE_LOCK), c.join()).i32(c.limit());
+            case Command.BeginPeriod c ->
+                out.u8(BEGIN_PERIOD)
+                        .text(c.service())
+                        .text(c.name())
+                        .i64(c.lengthMs())
+                        .bool(c.isAligned());
+            case Command.TryLock c ->
+                fields(out.u8(TRY_LOCK), c.claim().join()).i32(c.claim().limit());
+            case Command.TakePeriod c ->
+                out.u8(TAKE_PERIOD)
+                        .text(c.service())
+                        .text(c.name())
+                        .i64(c.lengthMs())
+                        .bool(c.isAligned())
+                        .u8(c.rule().ordinal())
+                        .i64(c.token());
+            case Command.EndPeriod c ->
+                out.u8(END_PERIOD)
+                        .text(c.service())
+                        .text(c.name())
+                        .i64(c.beginMs())
+                        .i64(c.token())
+                        .bool(c.isDone());
+            case Command.LeaveQueue c -> out.u8(LEAVE_QUEUE).i64(c.session()).i64(c.claim());
+            case Command.RemoveService c -> out.u8(REMOVE_SERVICE).text(c.service());
+            case Command.JoinGroups c -> RecordCodec.writeGroups(out.u8(JOIN_GROUPS), c.groups());
+            case Command.LeaveGroups c -> out.u8(LEAVE_GROUPS).list(c.gids(), WireWriter::i32);
+            case Command.MoveShard c -> out.u8(MOVE_SHARD).i32(c.shard()).i32(c.gid());
+            case Command.BindServer c -> fields(out.u8(BIND_SERVER), c);
+            case Command.BindNode c -> fields(out.u8(BIND_NODE), c.bind());
+            case Command.SetNodeGoal c ->
+                out.u8(SET_NODE_GOAL).text(c.address()).u8(c.goal().ordinal());
+            case Command.PlaceNodes c ->
+                out.u8(PLACE_NODES)
+                        .i64(c.mapVersion())
+                        .i32(c.gid())
+                        .list(c.addresses(), WireWriter::text)
+                        .text(c.action())
+                        .text(c.reason());
+            case Command.Activate c -> out.u8(ACTIVATE).i32(c.shard());
+            case Command.PlaceShard c -> RecordCodec.write(out.u8(PLACE_SHARD), c.placement());
+            case Command.ReplaceServer c -> out.u8(REPLACE_SERVER).text(c.address());
+            case Command.RaiseLevel _ -> out.u8(RAISE_LEVEL);
+            case Command.ChangeNodes c ->
+                out.u8(CHANGE_NODES).optional(c.joins(), Node::write).i64(c.leaves());
+            case Command.Refuse c -> out.u8(REFUSE).text(c.error());
+            case Command.CompleteNodeChange c ->
+                out.u8(COMPLETE_NODE_CHANGE).i64(c.version()).list(c.voters(), WireWriter::i64);
+            case Command.UpdateNode c -> Node.write(out.u8(UPDATE_NODE), c.node());
+            case Command.RecoverNodes c -> out.u8(RECOVER_NODES).list(c.nodes(), WireWriter::i64);
+            case Command.SetUser c ->
+                out.u8(SET_USER)
+                        .text(c.name())
+                        .optional(c.expected(), WireWriter::text)
+                        .text(c.line());
+            case Command.ChangeSettings c -> RecordCodec.write(out.u8(CHANGE_SETTINGS), c.values());
+            case Command.EditSettings c ->
+                out.u8(EDIT_SETTINGS)
+                        .i64(c.version())
+                        .list(
+                                c.edits(),
+                                (o, edit) -> o.text(edit.name())
+                                        .text(edit.value())
+                                        .text(edit.source().format()));
+            case Command.NoteBackup c -> out.u8(NOTE_BACKUP).i64(c.timeMs());
+            case Command.RaiseCounters c ->
+                out.u8(RAISE_COUNTERS)
+                        .i64(c.token())
+                        .i64(c.event())
+                        .list(
+                                c.epochs().entrySet(),
+                                (o, service) -> o.text(service.getKey()).i32(service.getValue()));
+            case Command.DescribeServer c ->
+                RecordCodec.write(out.u8(DESCRIBE_SERVER).i64(c.server()), c.placement());
+            case Command.ForceJoin c ->
+                RecordCodec.writeGroups(out.u8(FORCE_JOIN), c.join().groups());
+            case Command.ReplaceDead c ->
+                out.u8(REPLACE_DEAD)
+                        .i64(c.mapVersion())
+                        .text(c.address())
+                        .text(c.successor())
+                        .text(c.reason());
+            case Command.SetReplaceAfter c -> out.u8(SET_REPLACE_AFTER).i64(c.ms());
+            case Command.SplitShard c -> out.u8(SPLIT_SHARD).i32(c.shard()).i32(c.firstSlot());
+            case Command.MergeShard c -> out.u8(MERGE_SHARD).i32(c.shard()).i32(c.into());
+            case Command.EndMigration c ->
+                out.u8(END_MIGRATION).i64(c.id()).bool(c.isUnused()).list(c.bounds(), WireWriter::i32);
+            case Command.CancelMigration c -> out.u8(CANCEL_MIGRATION).i32(c.shard());
+            case Command.SetBalance c -> out.u8(SET_BALANCE).text(c.name()).text(c.value());
+            case Command.UnpinShard c -> out.u8(UNPIN_SHARD).i32(c.shard());
+            case Command.PlannedSplit c ->
+                out.u8(PLANNED_SPLIT)
+                        .i64(c.mapVersion())
+                        .i32(c.shard())
+                        .i32(c.firstSlot())
+                        .text(c.reason());
+            case Command.PlannedMove c ->
+                out.u8(PLANNED_MOVE)
+                        .i64(c.mapVersion())
+                        .i32(c.shard())
+                        .i32(c.gid())
+                        .text(c.reason());
+            case Command.DeleteUsers c -> out.u8(DELETE_USERS).list(c.names(), WireWriter::text);
         }
+    }
 
-        @Override
-        public WireWriter startSession(Command.StartSession command) {
-            Command.OpenSession open = command.open();
-            return out.u8(START_SESSION)
-                    .text(open.service())
-                    .i32(open.timeoutMs())
-                    .i64(command.firstId());
-        }
+    private static WireWriter fields(WireWriter begun, Command.JoinMember command) {
+        return begun.i64(command.session()).i32(command.index()).bytes(command.address());
+    }
 
-        @Override
-        public WireWriter closeSession(Command.CloseSession command) {
-            return out.u8(CLOSE_SESSION).i64(command.session());
-        }
+    private static WireWriter fields(WireWriter begun, Command.JoinQueue command) {
+        return command.role()
+                .write(begun.i64(command.session()).i64(command.claim()))
+                .bytes(command.label());
+    }
 
-        @Override
-        public WireWriter expireSessions(Command.ExpireSessions command) {
-            return out.u8(EXPIRE_SESSIONS).list(command.sessions(), WireWriter::i64);
-        }
+    private static WireWriter fields(WireWriter begun, Command.SetSlot command) {
+        return begun.text(command.service())
+                .i32(command.index())
+                .bytes(command.text())
+                .optional(command.claim(), (o, claim) -> o.i64(claim.session()).i32(claim.epoch()))
+                .optional(command.fence(), RecordCodec::write)
+                .bool(command.force());
+    }
 
-        @Override
-        public WireWriter joinMember(Command.JoinMember command) {
-            return fields(out.u8(JOIN_MEMBER), command);
-        }
-
-        @Override
-        public WireWriter joinWithData(Command.JoinWithData command) {
-            return fields(out.u8(JOIN_WITH_DATA), command.join()).bytes(command.data());
-        }
-
-        @Override
-        public WireWriter elect(Command.Elect command) {
-            return out.u8(ELECT).i64(command.session()).i32(command.epoch());
-        }
-
-        @Override
-        public WireWriter setSlot(Command.SetSlot command) {
-            return fields(out.u8(SET_SLOT), command);
-        }
-
-        @Override
-        public WireWriter setSlotInSession(Command.SetSlotInSession command) {
-            return fields(out.u8(SET_SLOT_IN_SESSION).i64(command.session()), command.write());
-        }
-
-        private static WireWriter fields(WireWriter begun, Command.JoinMember command) {
-            return begun.i64(command.session()).i32(command.index()).bytes(command.address());
-        }
-
-        private static WireWriter fields(WireWriter begun, Command.JoinQueue command) {
-            return command.role()
-                    .write(begun.i64(command.session()).i64(command.claim()))
-                    .bytes(command.label());
-        }
-
-        private static WireWriter fields(WireWriter begun, Command.SetSlot command) {
-            return begun.text(command.service())
-                    .i32(command.index())
-                    .bytes(command.text())
-                    .optional(command.claim(), (o, claim) -> o.i64(claim.session())
-                            .i32(claim.epoch()))
-                    .optional(command.fence(), RecordCodec::write)
-                    .bool(command.force());
-        }
-
-        @Override
-        public WireWriter changeSlot(Command.ChangeSlot command) {
-            return out.u8(CHANGE_SLOT)
-                    .text(command.service())
-                    .i32(command.index())
-                    .optional(command.text(), WireWriter::bytes)
-                    .i64(command.version())
-                    .i64(command.owner())
-                    .i64(command.token())
-                    .bool(command.force());
-        }
-
-        @Override
-        public WireWriter leaveMember(Command.LeaveMember command) {
-            return out.u8(LEAVE_MEMBER).i64(command.session());
-        }
-
-        @Override
-        public WireWriter joinQueue(Command.JoinQueue command) {
-            return fields(out.u8(JOIN_QUEUE), command);
-        }
-
-        @Override
-        public WireWriter shareLock(Command.ShareLock command) {
-            return fields(out.u8(SHARE_LOCK), command.join()).i32(command.limit());
-        }
-
-        @Override
-        public WireWriter beginPeriod(Command.BeginPeriod command) {
-            return out.u8(BEGIN_PERIOD)
-                    .text(command.service())
-                    .text(command.name())
-                    .i64(command.lengthMs())
-                    .bool(command.isAligned());
-        }
-
-        @Override
-        public WireWriter tryLock(Command.TryLock command) {
-            return fields(out.u8(TRY_LOCK), command.claim().join())
-                    .i32(command.claim().limit());
-        }
-
-        @Override
-        public WireWriter takePeriod(Command.TakePeriod command) {
-            return out.u8(TAKE_PERIOD)
-                    .text(command.service())
-                    .text(command.name())
-                    .i64(command.lengthMs())
-                    .bool(command.isAligned())
-                    .u8(command.rule().ordinal())
-                    .i64(command.token());
-        }
-
-        @Override
-        public WireWriter endPeriod(Command.EndPeriod command) {
-            return out.u8(END_PERIOD)
-                    .text(command.service())
-                    .text(command.name())
-                    .i64(command.beginMs())
-                    .i64(command.token())
-                    .bool(command.isDone());
-        }
-
-        @Override
-        public WireWriter leaveQueue(Command.LeaveQueue command) {
-            return out.u8(LEAVE_QUEUE).i64(command.session()).i64(command.claim());
-        }
-
-        @Override
-        public WireWriter removeService(Command.RemoveService command) {
-            return out.u8(REMOVE_SERVICE).text(command.service());
-        }
-
-        @Override
-        public WireWriter joinGroups(Command.JoinGroups command) {
-            return RecordCodec.writeGroups(out.u8(JOIN_GROUPS), command.groups());
-        }
-
-        @Override
-        public WireWriter leaveGroups(Command.LeaveGroups command) {
-            return out.u8(LEAVE_GROUPS).list(command.gids(), WireWriter::i32);
-        }
-
-        @Override
-        public WireWriter moveShard(Command.MoveShard command) {
-            return out.u8(MOVE_SHARD).i32(command.shard()).i32(command.gid());
-        }
-
-        @Override
-        public WireWriter bindServer(Command.BindServer command) {
-            return fields(out.u8(BIND_SERVER), command);
-        }
-
-        @Override
-        public WireWriter bindNode(Command.BindNode command) {
-            return fields(out.u8(BIND_NODE), command.bind());
-        }
-
-        private static WireWriter fields(WireWriter begun, Command.BindServer command) {
-            return begun.text(command.address()).i64(command.server()).u8(command.featureLevel());
-        }
-
-        @Override
-        public WireWriter setNodeGoal(Command.SetNodeGoal command) {
-            return out.u8(SET_NODE_GOAL)
-                    .text(command.address())
-                    .u8(command.goal().ordinal());
-        }
-
-        @Override
-        public WireWriter placeNodes(Command.PlaceNodes command) {
-            return out.u8(PLACE_NODES)
-                    .i64(command.mapVersion())
-                    .i32(command.gid())
-                    .list(command.addresses(), WireWriter::text)
-                    .text(command.action())
-                    .text(command.reason());
-        }
-
-        @Override
-        public WireWriter activate(Command.Activate command) {
-            return out.u8(ACTIVATE).i32(command.shard());
-        }
-
-        @Override
-        public WireWriter placeShard(Command.PlaceShard command) {
-            WireWriter begun = out.u8(PLACE_SHARD);
-            RecordCodec.write(begun, command.placement());
-            return begun;
-        }
-
-        @Override
-        public WireWriter replaceServer(Command.ReplaceServer command) {
-            return out.u8(REPLACE_SERVER).text(command.address());
-        }
-
-        @Override
-        public WireWriter raiseLevel(Command.RaiseLevel command) {
-            return out.u8(RAISE_LEVEL);
-        }
-
-        @Override
-        public WireWriter changeNodes(Command.ChangeNodes command) {
-            return out.u8(CHANGE_NODES).optional(command.joins(), Node::write).i64(command.leaves());
-        }
-
-        @Override
-        public WireWriter refuse(Command.Refuse command) {
-            return out.u8(REFUSE).text(command.error());
-        }
-
-        @Override
-        public WireWriter completeNodeChange(Command.CompleteNodeChange command) {
-            return out.u8(COMPLETE_NODE_CHANGE).i64(command.version()).list(command.voters(), WireWriter::i64);
-        }
-
-        @Override
-        public WireWriter updateNode(Command.UpdateNode command) {
-            Node.write(out.u8(UPDATE_NODE), command.node());
-            return out;
-        }
-
-        @Override
-        public WireWriter recoverNodes(Command.RecoverNodes command) {
-            return out.u8(RECOVER_NODES).list(command.nodes(), WireWriter::i64);
-        }
-
-        @Override
-        public WireWriter setUser(Command.SetUser command) {
-            return out.u8(SET_USER)
-                    .text(command.name())
-                    .optional(command.expected(), WireWriter::text)
-                    .text(command.line());
-        }
-
-        @Override
-        public WireWriter changeSettings(Command.ChangeSettings command) {
-            return RecordCodec.write(out.u8(CHANGE_SETTINGS), command.values());
-        }
-
-        @Override
-        public WireWriter editSettings(Command.EditSettings command) {
-            return out.u8(EDIT_SETTINGS).i64(command.version()).list(command.edits(), (o, edit) -> o.text(edit.name())
-                    .text(edit.value())
-                    .text(edit.source().format()));
-        }
-
-        @Override
-        public WireWriter noteBackup(Command.NoteBackup command) {
-            return out.u8(NOTE_BACKUP).i64(command.timeMs());
-        }
-
-        @Override
-        public WireWriter raiseCounters(Command.RaiseCounters command) {
-            return out.u8(RAISE_COUNTERS)
-                    .i64(command.token())
-                    .i64(command.event())
-                    .list(command.epochs().entrySet(), (o, service) -> o.text(service.getKey())
-                            .i32(service.getValue()));
-        }
-
-        @Override
-        public WireWriter describeServer(Command.DescribeServer command) {
-            return RecordCodec.write(out.u8(DESCRIBE_SERVER).i64(command.server()), command.placement());
-        }
-
-        @Override
-        public WireWriter forceJoin(Command.ForceJoin command) {
-            return RecordCodec.writeGroups(out.u8(FORCE_JOIN), command.join().groups());
-        }
-
-        @Override
-        public WireWriter replaceDead(Command.ReplaceDead command) {
-            return out.u8(REPLACE_DEAD)
-                    .i64(command.mapVersion())
-                    .text(command.address())
-                    .text(command.successor())
-                    .text(command.reason());
-        }
-
-        @Override
-        public WireWriter setReplaceAfter(Command.SetReplaceAfter command) {
-            return out.u8(SET_REPLACE_AFTER).i64(command.ms());
-        }
-
-        @Override
-        public WireWriter changeLayout(Command.LayoutChange command) {
-            if (command instanceof Command.SplitShard split) {
-                return out.u8(SPLIT_SHARD).i32(split.shard()).i32(split.firstSlot());
-            } else if (command instanceof Command.MergeShard merge) {
-                return out.u8(MERGE_SHARD).i32(merge.shard()).i32(merge.into());
-            } else if (command instanceof Command.EndMigration end) {
-                return out.u8(END_MIGRATION).i64(end.id()).bool(end.isUnused()).list(end.bounds(), WireWriter::i32);
-            }
-            return out.u8(CANCEL_MIGRATION).i32(((Command.CancelMigration) command).shard());
-        }
-
-        @Override
-        public WireWriter setBalance(Command.SetBalance command) {
-            return out.u8(SET_BALANCE).text(command.name()).text(command.value());
-        }
-
-        @Override
-        public WireWriter unpinShard(Command.UnpinShard command) {
-            return out.u8(UNPIN_SHARD).i32(command.shard());
-        }
-
-        @Override
-        public WireWriter plannedSplit(Command.PlannedSplit command) {
-            return out.u8(PLANNED_SPLIT)
-                    .i64(command.mapVersion())
-                    .i32(command.shard())
-                    .i32(command.firstSlot())
-                    .text(command.reason());
-        }
-
-        @Override
-        public WireWriter plannedMove(Command.PlannedMove command) {
-            return out.u8(PLANNED_MOVE)
-                    .i64(command.mapVersion())
-                    .i32(command.shard())
-                    .i32(command.gid())
-                    .text(command.reason());
-        }
-
-        @Override
-        public WireWriter deleteUsers(Command.DeleteUsers command) {
-            return out.u8(DELETE_USERS).list(command.names(), WireWriter::text);
-        }
+    private static WireWriter fields(WireWriter begun, Command.BindServer command) {
+        return begun.text(command.address()).i64(command.server()).u8(command.featureLevel());
     }
 }

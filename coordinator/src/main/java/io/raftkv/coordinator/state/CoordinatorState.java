@@ -111,7 +111,7 @@ public final class CoordinatorState implements StateMachine {
                 : new CommandApplier(data, leaseMs, entry.clusterTimeMs());
         RespValue result;
         try {
-            result = command.dispatch(applier);
+            result = applier.apply(command);
         } catch (Refusal refusal) {
             result = RespValue.error(refusal.text());
         } catch (RuntimeException e) {
@@ -208,7 +208,7 @@ public final class CoordinatorState implements StateMachine {
     public Inventory inventoryAfter(Command command) {
         StateData trial = data.copy();
         try {
-            command.dispatch(new CommandApplier(trial, leaseMs, 0));
+            new CommandApplier(trial, leaseMs, 0).apply(command);
             return trial.inventory();
         } catch (Refusal refusal) {
             return inventory();

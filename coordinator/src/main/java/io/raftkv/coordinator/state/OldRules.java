@@ -32,7 +32,7 @@ final class OldRules extends CommandApplier {
 
     /** Each service had the limit of bytes for itself, and FORCE never lowered a fence. */
     @Override
-    public RespValue setSlot(Command.SetSlot command) {
+    RespValue setSlot(Command.SetSlot command) {
         Service service = service(command.service());
         service.checkEpoch(command.claim());
         Fence held = service.slots.fence(command.index());
@@ -50,7 +50,7 @@ final class OldRules extends CommandApplier {
 
     /** The voters did not have to be bound. */
     @Override
-    public RespValue placeShard(Command.PlaceShard command) {
+    RespValue placeShard(Command.PlaceShard command) {
         data.shards.place(command.placement(), server -> true);
         return RespValue.ok();
     }
