@@ -74,7 +74,7 @@ record ShortDigits(long digits, int exponent) {
 
     /** Returns the rounded high half of the product of two unsigned numbers. */
     private static long multiply(long a, long b) {
-        return Math.multiplyHigh(a, b) + (a >> 63 & b) + (b >> 63 & a) + (a * b >>> 63);
+        return Math.unsignedMultiplyHigh(a, b) + (a * b >>> 63);
     }
 
     /**

@@ -56,12 +56,7 @@ public final class Xxh3 {
 
     /** Returns the exclusive or of both halves of the product, which has 128 bits. */
     private static long fold(long a, long b) {
-        return a * b ^ high(a, b);
-    }
-
-    /** Returns the high half of the product of two unsigned numbers. */
-    private static long high(long a, long b) {
-        return Math.multiplyHigh(a, b) + (a >> 63 & b) + (b >> 63 & a);
+        return a * b ^ Math.unsignedMultiplyHigh(a, b);
     }
 
     private static long avalanche(long value) {
@@ -189,7 +184,7 @@ public final class Xxh3 {
     private static long[] wideOfTiny(byte[] input) {
         long x = u64(SECRET, 16) ^ u64(SECRET, 24) ^ (u32(input, 0) | u32(input, input.length - 4) << 32);
         long factor = PRIME64_1 + ((long) input.length << 2);
-        long high = high(x, factor) + (x * factor << 1);
+        long high = Math.unsignedMultiplyHigh(x, factor) + (x * factor << 1);
         long low = x * factor ^ high >>> 3;
         low = (low ^ low >>> 35) * PRIME_MX2;
         return new long[] {low ^ low >>> 28, avalanche(high)};
@@ -199,9 +194,11 @@ public final class Xxh3 {
         long last = u64(input, input.length - 8);
         long first = u64(SECRET, 32) ^ u64(SECRET, 40) ^ u64(input, 0) ^ last;
         long second = u64(SECRET, 48) ^ u64(SECRET, 56) ^ last;
-        long high = high(first, PRIME64_1) + second + (second & 0xffffffffL) * (PRIME32_2 - 1);
+        long high = Math.unsignedMultiplyHigh(first, PRIME64_1) + second + (second & 0xffffffffL) * (PRIME32_2 - 1);
         long low = first * PRIME64_1 + ((long) (input.length - 1) << 54) ^ Long.reverseBytes(high);
-        return new long[] {avalanche(low * PRIME64_2), avalanche(high(low, PRIME64_2) + high * PRIME64_2)};
+        return new long[] {
+            avalanche(low * PRIME64_2), avalanche(Math.unsignedMultiplyHigh(low, PRIME64_2) + high * PRIME64_2)
+        };
     }
 
     private static long[] wideOfMedium(byte[] input) {
