@@ -13,6 +13,8 @@
 
   <properties>
     <raftkv.javaModule>io.raftkv.spring</raftkv.javaModule>
+    <!-- Spring parses these classes itself. Before Boot 3.4.4, it refuses those of Java 25, also when it runs there. -->
+    <maven.compiler.release>17</maven.compiler.release>
     <spring-boot.version>4.2.1</spring-boot.version>
     <spring-boot3.version>3.5.16</spring-boot3.version>
     <shedlock.version>7.12.0</shedlock.version>

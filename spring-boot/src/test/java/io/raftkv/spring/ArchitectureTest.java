@@ -9,6 +9,8 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.raftkv.testkit.Project;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -35,6 +37,15 @@ class ArchitectureTest {
                         "org.slf4j",
                         "org.jspecify..")
                 .check(CLASSES);
+    }
+
+    @Test
+    void olderVersionsOfSpringCanParseTheClasses() throws IOException {
+        try (InputStream in = RaftKvAutoConfiguration.class.getResourceAsStream("RaftKvAutoConfiguration.class")) {
+            assertThat(ByteBuffer.wrap(in.readAllBytes()).getShort(6))
+                    .as("the major version of the class file; 61 is that of Java 17")
+                    .isEqualTo((short) 61);
+        }
     }
 
     @Test
