@@ -2,6 +2,7 @@ package micro;
 
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Configuration;
+import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.GroupStatus.Role;
 import io.raftkv.raft.RaftOptions;
 import io.raftkv.raft.ReplicaId;
@@ -83,7 +84,7 @@ public class CoreBenchmark {
         }
         if (committed % SNAPSHOT_EVERY == 0) {
             for (RaftCore core : cores.values()) {
-                run(core, new Input.SnapshotStored(core.snapshotAt(core.commitIndex(), 1)));
+                run(core, new Input.SnapshotStored(core.snapshotAt(new EntryInfo(core.commitIndex(), 0, 0))));
             }
         }
         return committed;
