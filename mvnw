@@ -33,7 +33,7 @@ install() { # packages
     fi
     $sudo env DEBIAN_FRONTEND=noninteractive apt-get update -qq >&2 || fail "apt-get update has failed"
     $sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@" >&2 ||
-        fail "apt-get could not install $*"
+        fail "apt-get could not install $*. Install a JDK 25 or newer and Maven 3.6.3 or newer in another way, and run this again"
 }
 
 missing=
