@@ -3,7 +3,9 @@ package io.raftkv.protocol;
 import io.raftkv.config.HostPort;
 import io.raftkv.resp.Fields;
 import io.raftkv.resp.RespValue;
+import java.util.Comparator;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,13 +81,27 @@ public record CoordinatorNodes(
     /** Reads the reply to {@code COORD.NODES}. */
     public static CoordinatorNodes of(RespValue reply) {
         Fields fields = Fields.of(reply);
+        String change = fields.text("change");
         return new CoordinatorNodes(
                 fields.number("version"),
-                fields.text("change"),
+                change,
                 fields.number("term"),
                 fields.number("commit"),
                 fields.number("last"),
-                fields.list("nodes", Row::of));
+                membersFirst(fields.list("nodes", Row::of), change));
+    }
+
+    /**
+     * A leader of 0.4 or earlier lists a new node among the members, by id. During a replacement at one address, only the text of the change
+     * says which of the two nodes is new.
+     */
+    private static List<Row> membersFirst(List<Row> rows, @Nullable String change) {
+        Predicate<Row> replaces = row -> change != null
+                && change.startsWith(row.address + " (node " + Long.toHexString(row.id) + ") is replacing ");
+        Predicate<Row> isOutside = row -> row.state.equals("waiting") || row.state.equals("removed");
+        return rows.stream()
+                .sorted(Comparator.<Row, Boolean>comparing(isOutside::test).thenComparing(replaces::test))
+                .toList();
     }
 
     /** Returns the form that {@link #of} reads. */
