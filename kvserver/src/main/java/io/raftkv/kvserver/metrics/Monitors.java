@@ -13,7 +13,6 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -63,16 +62,9 @@ public final class Monitors {
         return isWatched;
     }
 
-    /**
-     * A client has sent a command. Most commands of strangers are left out, because they could flood the operators.
-     *
-     * @param command null if it is unknown
-     */
-    public void received(RespConnection connection, @Nullable CommandSpec command, byte[][] args) {
-        if (command == null
-                || !command.accepts(args.length)
-                || command.flags().contains("admin")
-                || command.flags().contains("internal")) {
+    /** A client has sent a command. Most commands of strangers are left out, because they could flood the operators. */
+    public void received(RespConnection connection, CommandSpec command, byte[][] args) {
+        if (command.flags().contains("admin") || command.flags().contains("internal")) {
             return;
         }
         if (connection.user() != null

@@ -4,6 +4,7 @@ import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.metrics.CommandStatistics;
 import io.raftkv.kvserver.pubsub.ChangeNotifier;
 import io.raftkv.kvserver.pubsub.PeerMessages;
 import io.raftkv.kvserver.pubsub.PubSub;
@@ -14,6 +15,7 @@ import io.raftkv.kvserver.shard.delivery.Delivery;
 import io.raftkv.kvserver.shard.request.ShardRead;
 import io.raftkv.kvserver.shard.request.ShardTask;
 import io.raftkv.raft.Bytes;
+import io.raftkv.resp.CommandGate;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.CommandTable;
@@ -93,23 +95,24 @@ public final class PubSubCommands {
         return ClientState.of(connection).subscriptions;
     }
 
-    /** Returns the error for a command that the client may not send now, or null. */
-    @Nullable
-    public String refusal(RespConnection connection, CommandTable rows, byte[][] args) {
-        if (connection.protocol() != 2 || subscriptionsOf(connection).isEmpty()) {
-            return null;
+    /** Returns the gate that keeps most commands from a subscriber with protocol 2. */
+    public static CommandGate gateOf(CommandSpec command) {
+        if (ALLOWED.contains(command.name())) {
+            return CommandGate.OPEN;
         }
-        CommandSpec command = rows.find(args);
-        if (command == null || !command.accepts(args.length) || ALLOWED.contains(command.name())) {
-            return null; // An unknown command gets its own error.
-        }
-        return "ERR Can't execute '" + command.name()
-                + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context";
+        return (connection, args) -> takesRepliesForMessages(connection)
+                ? CommandStatistics.NOT_FOR_SUBSCRIBERS + command.name()
+                        + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context"
+                : null;
+    }
+
+    private static boolean takesRepliesForMessages(RespConnection connection) {
+        return connection.protocol() == 2 && !subscriptionsOf(connection).isEmpty();
     }
 
     /** Returns the reply to PING for a client with protocol 2 that has subscriptions, or null. */
     private static @Nullable RespValue pong(RespConnection connection, byte[][] args) {
-        if (connection.protocol() != 2 || subscriptionsOf(connection).isEmpty() || args.length > 2) {
+        if (!takesRepliesForMessages(connection) || args.length > 2) {
             return null;
         }
         return RespValue.array(RespValue.bulk("pong"), args.length == 1 ? RespValue.bulk("") : RespValue.bulk(args[1]));

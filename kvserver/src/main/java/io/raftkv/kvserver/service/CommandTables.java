@@ -7,7 +7,6 @@ import io.raftkv.kvserver.apply.RightsEncoder;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.feed.FeedCommands;
 import io.raftkv.kvserver.metrics.CommandStatistics;
-import io.raftkv.kvserver.metrics.Monitors;
 import io.raftkv.kvserver.route.AllShards;
 import io.raftkv.kvserver.route.ClientMessages;
 import io.raftkv.kvserver.route.ClientState;
@@ -18,6 +17,7 @@ import io.raftkv.kvserver.route.Handlers;
 import io.raftkv.kvserver.route.LocalLeader;
 import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.route.PlainRoute;
+import io.raftkv.kvserver.route.PubSubCommands;
 import io.raftkv.kvserver.route.Route;
 import io.raftkv.kvserver.tools.ToolCommands;
 import io.raftkv.protocol.CoordinatorCommands;
@@ -61,7 +61,7 @@ final class CommandTables {
             ClientMessages messages,
             ToolCommands tools,
             CommandStatistics statistics,
-            Monitors monitors,
+            MonitoredCommands monitored,
             UserGate gate,
             SharedDatabase shared) {
         this.shards = shards;
@@ -78,7 +78,7 @@ final class CommandTables {
         cluster = common(
                 new ClusterPortRoute(new ClusterRoute(shards, statistics, messages, plainRoute), plainRoute), true);
         DatabaseSelection databases =
-                new DatabaseSelection(plainRoute, plain.commands, monitors, shared, shards.levels);
+                new DatabaseSelection(plainRoute, plain.commands, monitored, shared, shards.levels);
         addPlain(plain.commands, databases);
         addCluster(cluster.commands, databases);
         ServerCommands.explainMissing(cluster.commands);
@@ -91,7 +91,7 @@ final class CommandTables {
             port.commands.describe(KvCommands::withHints);
             statistics.observe(port.commands);
             port.commands.guard(spec -> {
-                CommandGate own = shards.disabled.before(gate.of(spec));
+                CommandGate own = shards.disabled.before(gate.of(spec)).before(PubSubCommands.gateOf(spec));
                 return spec.name().equals(ReplayGate.COMMAND) ? own.before(new ReplayGate(port.commands)) : own;
             });
         }
@@ -160,8 +160,10 @@ final class CommandTables {
             CommandHandler write = on(route, DataCommands.get(name));
             CommandHandler read = on(route, DataCommands.get(name + "_ro"));
             CommandSpec spec = KvCommands.get(name);
-            rows.register(spec, (connection, args, reply) -> (spec.keys(args).length == 1 ? read : write)
-                    .command(connection, args, reply));
+            rows.register(
+                    spec,
+                    (connection, args, reply) ->
+                            (spec.keys(args).length == 1 ? read : write).command(connection, args, reply));
         }
     }
 
@@ -189,8 +191,10 @@ final class CommandTables {
     private void addOnAllKeys(CommandTable rows, String name, CommandHandler ofCluster) {
         CommandHandler across = on(plainRoute, Objects.requireNonNull(plainRoute.find(name)));
         Handlers.add(
-                rows, name, (connection, args, reply) -> (ClientState.of(connection).spansSlots ? across : ofCluster)
-                        .command(connection, args, reply));
+                rows,
+                name,
+                (connection, args, reply) ->
+                        (ClientState.of(connection).spansSlots ? across : ofCluster).command(connection, args, reply));
     }
 
     private void addPlain(CommandTable rows, DatabaseSelection databases) {

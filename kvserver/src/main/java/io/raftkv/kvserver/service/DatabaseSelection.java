@@ -10,7 +10,6 @@ import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.command.Queued;
-import io.raftkv.kvserver.metrics.Monitors;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.PlainRoute;
 import io.raftkv.kvserver.route.UpgradeGate;
@@ -41,19 +40,19 @@ final class DatabaseSelection {
 
     private final PlainRoute route;
     private final CommandTable plainCommands;
-    private final Monitors monitors;
+    private final MonitoredCommands monitored;
     private final SharedDatabase shared;
     private final UpgradeGate levels;
 
     DatabaseSelection(
             PlainRoute route,
             CommandTable plainCommands,
-            Monitors monitors,
+            MonitoredCommands monitored,
             SharedDatabase shared,
             UpgradeGate levels) {
         this.shared = shared;
         this.levels = levels;
-        this.monitors = monitors;
+        this.monitored = monitored;
         this.route = route;
         this.plainCommands = plainCommands;
     }
@@ -133,9 +132,7 @@ final class DatabaseSelection {
         ClientState client = ClientState.of(connection);
         client.database = database;
         try {
-            if (monitors.isWatched()) {
-                monitors.received(connection, plainCommands.find(inner), inner);
-            }
+            monitored.received(connection, plainCommands, inner);
             plainCommands.command(connection, inner, reply);
         } finally {
             client.database = 0;

@@ -22,7 +22,6 @@ import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.DisabledGate;
 import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.route.Port;
-import io.raftkv.kvserver.route.Transaction;
 import io.raftkv.kvserver.sentinel.Sentinel;
 import io.raftkv.kvserver.tools.ClientPause;
 import io.raftkv.kvserver.tools.SettingChanges;
@@ -49,6 +48,7 @@ public final class KvHandler implements RespHandler {
 
     private final CommandStatistics statistics = new CommandStatistics();
     private final Monitors monitors;
+    private final MonitoredCommands monitored;
     private final ClientPause pause = new ClientPause(this::execute);
     private final ServerMemory memory;
     private final OrderGate gates;
@@ -80,6 +80,7 @@ public final class KvHandler implements RespHandler {
         gate.onChange(KvHandler::rightsChanged);
         memory = shards.memory;
         monitors = new Monitors(memory.messages);
+        monitored = new MonitoredCommands(monitors, gate);
         skipped = new SkippedWrites(shards);
         activity = new ServerActivity(statistics, shards.memory);
         messages = new ClientMessages(shards, access.log(), statistics, monitors);
@@ -92,7 +93,7 @@ public final class KvHandler implements RespHandler {
                 config.operation().sharedDatabase(),
                 values -> shared.store(values)
                         .thenCompose(stored -> messages.peers().ask(READ_SETTINGS)));
-        tables = new CommandTables(shards, messages, tools, statistics, monitors, gate, sharedDatabase);
+        tables = new CommandTables(shards, messages, tools, statistics, monitored, gate, sharedDatabase);
         tables.explainWrongPorts(WrongPort.advice(config));
     }
 
@@ -216,24 +217,6 @@ public final class KvHandler implements RespHandler {
                 : command;
     }
 
-    /** As in Redis, the commands of a transaction appear at its EXEC. */
-    private void monitor(
-            RespConnection connection,
-            @Nullable Transaction transaction,
-            @Nullable CommandSpec command,
-            byte[][] args) {
-        if (transaction != null && command != null) {
-            if (TransactionCommands.isQueued(command.name())) {
-                return;
-            } else if (command.name().equals("exec") && !transaction.isBroken) {
-                transaction.forEach((database, name, queued) -> monitors.queuedBy(connection, database, queued));
-                transaction.locals.forEach(local ->
-                        monitors.queuedBy(connection, ClientState.of(connection).nextDatabase(), local.args()));
-            }
-        }
-        monitors.received(connection, command, args);
-    }
-
     @Override
     public void tooLarge(RespConnection connection, String error, Reply reply) {
         TransactionCommands.refuse(connection, error + Limits.SETTING, reply);
@@ -251,8 +234,10 @@ public final class KvHandler implements RespHandler {
     private void executeNow(RespConnection connection, byte[][] args, Reply reply) {
         CommandTables.OfPort port = portOf(connection);
         ClientState client = ClientState.of(connection);
-        if (monitors.isWatched()) {
-            monitor(connection, client.transaction, port.commands().find(args), args);
+        String excess = sizes.refusal(args);
+        String unknown = disabled.refusal(connection, args); // Before the check of its arguments.
+        if (unknown == null && excess == null) {
+            monitored.received(connection, port.commands(), args);
         }
         if (client.plain != null) {
             client.plain.received();
@@ -260,15 +245,10 @@ public final class KvHandler implements RespHandler {
         if (client.receivesMessages() && ClientMessages.mayCause(port.commands().find(args[0]))) {
             reply.holdMessages();
         }
-        String refusal = messages.commands().refusal(connection, port.commands(), args);
-        String excess = sizes.refusal(args);
-        String unknown = disabled.refusal(connection, args); // Before the check of its arguments.
         if (unknown != null) {
             TransactionCommands.refuse(connection, unknown, reply);
         } else if (excess != null) {
-            TransactionCommands.refuse(connection, excess, reply);
-        } else if (refusal != null) {
-            reply.error(refusal);
+            TransactionCommands.refuse(connection, args, excess, reply);
         } else if (!port.transactions().queue(connection, args, reply)) {
             port.commands().command(connection, args, reply);
         }

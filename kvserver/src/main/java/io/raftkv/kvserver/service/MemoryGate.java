@@ -146,7 +146,7 @@ final class MemoryGate implements CommandHandler {
                 execute(need, args, reply);
             } else {
                 TransactionCommands.refuse(
-                        connection, args[0], need.isTooLong ? TOO_LONG : "OOM " + claim.refusal(), reply);
+                        connection, args, need.isTooLong ? TOO_LONG : "OOM " + claim.refusal(), reply);
             }
         } finally {
             connection.resumeInput();

@@ -43,7 +43,7 @@ final class SkippedWrites {
         String name = head.length == 0 ? "" : CommandSpec.lowerCase(head[0]);
         String work = name.equals("rkv.forward") && head.length > 2 ? CommandSpec.lowerCase(head[2]) : "";
         if (!name.equals("rkv.once") && !WRITES.contains(work)) {
-            TransactionCommands.refuse(connection, "OOM " + reason, reply);
+            TransactionCommands.refuse(connection, head, "OOM " + reason, reply);
             return;
         }
         ShardTask refusal = null;

@@ -2,6 +2,7 @@ package io.raftkv.kvserver.service;
 
 import io.raftkv.access.User;
 import io.raftkv.kvserver.apply.RightsEncoder;
+import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Errors;
@@ -14,6 +15,7 @@ import io.raftkv.kvserver.metrics.CommandStatistics;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.Handlers;
 import io.raftkv.kvserver.route.LocalShards;
+import io.raftkv.kvserver.route.Port;
 import io.raftkv.kvserver.route.Route;
 import io.raftkv.kvserver.route.Transaction;
 import io.raftkv.protocol.KvCommands;
@@ -104,40 +106,28 @@ final class TransactionCommands {
         return !AT_ONCE.contains(command);
     }
 
-    /** Queues a command if the client has begun a transaction. Returns false if the command must be executed now. */
+    /**
+     * Queues a command if the client has begun a transaction, or replies why it cannot. Also replies to each EXEC that is refused.
+     *
+     * @return false if the command must be executed now
+     */
     boolean queue(RespConnection connection, byte[][] args, Reply reply) {
         ClientState client = ClientState.of(connection);
         Transaction transaction = client.transaction;
-        if (transaction == null && client.watched.isEmpty()) {
+        if (transaction == null && !isExec(client, args)) {
             return false;
         }
-        String name = CommandSpec.lowerCase(args[0]);
-        if (name.equals("exec") && args.length > 1) {
-            client.reset();
-            reply.error("EXECABORT Transaction discarded because of: wrong number of arguments for 'exec' command");
+        String mistake = rows.mistake(args);
+        String refusal = mistake != null ? mistake : rows.refusal(connection, args);
+        if (refusal != null) {
+            refuse(connection, args, refusal, reply);
             return true;
         }
-        if (name.equals("reset")) {
-            client.reset();
-        }
-        if (transaction == null) {
+        String name = CommandSpec.lowerCase(args[0]);
+        if (transaction == null || !isQueued(name)) {
             return false;
         }
         try {
-            String mistake = rows.mistake(args);
-            if (mistake != null) {
-                throw new CommandException(mistake);
-            }
-            String refusal = rows.refusal(connection, args);
-            if (refusal != null && name.equals("exec")) {
-                client.reset();
-                refusal = "EXECABORT Transaction discarded because of: " + refusal;
-            }
-            if (refusal != null) {
-                throw new CommandException(refusal);
-            } else if (AT_ONCE.contains(name)) {
-                return false;
-            }
             if (name.equals("publish") || name.equals("spublish")) {
                 boolean isInShard = name.equals("spublish");
                 if (isInShard) {
@@ -178,15 +168,23 @@ final class TransactionCommands {
         reply.error(error);
     }
 
-    /** Like {@link #refuse(RespConnection, String, Reply)}. An EXEC that is refused ends its transaction. */
-    static void refuse(RespConnection connection, byte[] name, String error, Reply reply) {
+    /**
+     * Like {@link #refuse(RespConnection, String, Reply)}. An EXEC that is refused ends its transaction and the watching of keys.
+     *
+     * @param head the first arguments of the request, as far as they are known
+     */
+    static void refuse(RespConnection connection, byte[][] head, String error, Reply reply) {
         ClientState client = ClientState.of(connection);
-        if (client.transaction != null && CommandSpec.lowerCase(name).equals("exec")) {
+        if (isExec(client, head)) {
             client.reset();
-            reply.error("EXECABORT Transaction discarded because of: " + error);
+            reply.error("EXECABORT Transaction discarded because of: " + error.replaceFirst("^ERR ", ""));
         } else {
             refuse(connection, error, reply);
         }
+    }
+
+    private static boolean isExec(ClientState client, byte[][] head) {
+        return head.length > 0 && Args.is(head[0], "EXEC") && client.port != Port.SENTINEL;
     }
 
     /** The rights of the client have changed. EXEC fails if they do not allow all queued commands any more. */

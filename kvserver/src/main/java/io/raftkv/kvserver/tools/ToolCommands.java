@@ -270,6 +270,7 @@ public final class ToolCommands {
         connections.onReset(connection -> {
             messages.reset(connection);
             ClientState client = ClientState.of(connection);
+            client.reset();
             client.isMonitor = false;
             client.readsAtFollowers = false;
             client.spansSlots = false;

@@ -220,14 +220,28 @@ public final class UserGate implements Authenticator {
                     ? refusal(connection, now, command, args)
                     : isKeptOut(connection) ? DENIED : NOT_AUTHENTICATED;
         }
-        MissingRight missing = command.isInternal() && control.hasPeerKey()
-                ? command.missingRight()
-                : user.check(command, args, databaseOf(connection));
+        MissingRight missing = missingRight(connection, user, command, args);
         if (missing == null) {
             return null;
         }
         control.log().refused(user.name(), missing, context(connection), describe(connection));
         return missing.error(user.name());
+    }
+
+    private @Nullable MissingRight missingRight(
+            RespConnection connection, User user, GuardedCommand command, byte[][] args) {
+        return command.isInternal() && control.hasPeerKey()
+                ? command.missingRight()
+                : user.check(command, args, databaseOf(connection));
+    }
+
+    /** Returns whether the gate would reply NOPERM to a request with the right number of arguments. Adds nothing to ACL LOG. */
+    public boolean lacksRight(RespConnection connection, CommandSpec spec, byte[][] args) {
+        GuardedCommand command = CommandCatalog.instance().of(spec);
+        return connection.user() instanceof User user
+                && !connection.isMember()
+                && !command.isPublic()
+                && missingRight(connection, user, command, args) != null;
     }
 
     /**

@@ -246,8 +246,10 @@ public final class ConnectionCommands {
     private void reset(RespConnection connection, byte[][] args, Reply reply) {
         connection.setProtocol(2);
         connection.setName("");
-        connection.setReplies(RespConnection.Replies.ALL);
-        reply.silence(false);
+        if (connection.wantsNoReplies()) {
+            connection.setReplies(RespConnection.Replies.ALL);
+            reply.silence(false); // Not after CLIENT REPLY SKIP, whose client expects no reply.
+        }
         onReset.accept(connection);
         authenticator.reset(connection);
         reply.simple("RESET");

@@ -68,6 +68,11 @@ public interface RespConnection {
     /** Sets which of the following commands get a reply. {@code ALL_BUT_NEXT} does not end {@code NONE}. */
     default void setReplies(Replies wanted) {}
 
+    /** Returns whether {@link Replies#NONE} is set. */
+    default boolean wantsNoReplies() {
+        return false;
+    }
+
     /** Notes what the client says about its library. {@code attribute} is {@code lib-name} or {@code lib-ver}. */
     default void setLibrary(String attribute, String value) {}
 

@@ -587,6 +587,11 @@ final class ServerConnection implements RespConnection {
     }
 
     @Override
+    public boolean wantsNoReplies() {
+        return replyMode == Replies.NONE;
+    }
+
+    @Override
     public void setLibrary(String attribute, String value) {
         if (attribute.equals("lib-name")) {
             libraryName = value;
