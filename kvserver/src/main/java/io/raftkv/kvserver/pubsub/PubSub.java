@@ -53,6 +53,7 @@ public final class PubSub {
     private final AtomicLong subscribers = new AtomicLong();
 
     private final Broadcaster broadcaster = new Broadcaster();
+    private final OpenPublications publications = new OpenPublications();
 
     private final DropLog tooManySteps = new DropLog(
             "clients with patterns may miss messages, because it takes too many steps to compare the channel with the patterns");
@@ -132,9 +133,16 @@ public final class PubSub {
         });
     }
 
-    /** See {@link Broadcaster#afterMessages}. */
+    /** Runs a task on the loop of a connection, after all messages whose publishers have counted the connection. */
     public void afterMessages(RespConnection connection, Runnable task) {
-        broadcaster.afterMessages(connection, task);
+        publications.afterAll(() -> broadcaster.afterMessages(connection, task));
+    }
+
+    /** Sends no further message to a client, whose subscriptions must end soon. Those on their way still arrive. */
+    public void withdrawAll(Subscriptions client) {
+        for (Kind kind : Kind.values()) {
+            client.names(kind).forEach(name -> withdraw(kind, name, client.find(kind, name)));
+        }
     }
 
     /** Sends no further message to a subscription. Those on their way still arrive. */
@@ -218,9 +226,15 @@ public final class PubSub {
     }
 
     private int deliver(@Nullable RespConnection publisher, byte[] channel, byte[] message, boolean skipsPlain) {
-        int count = send(filtered(channels.of(Bytes.wrap(channel)), skipsPlain), publisher, MESSAGE, channel, message);
+        try (var _ = publications.begin()) {
+            return send(filtered(channels.of(Bytes.wrap(channel)), skipsPlain), publisher, MESSAGE, channel, message)
+                    + sendToPatterns(publisher, channel, message, skipsPlain);
+        }
+    }
+
+    private int sendToPatterns(@Nullable RespConnection publisher, byte[] channel, byte[] message, boolean skipsPlain) {
         if (patterns.isEmpty()) {
-            return count;
+            return 0;
         }
         Glob glob = new Glob(new byte[0]);
         List<Bytes> matching = new ArrayList<>();
@@ -234,6 +248,7 @@ public final class PubSub {
                 break;
             }
         }
+        int count = 0;
         try (Broadcaster.Series series = broadcaster.series(publisher)) {
             for (Bytes pattern : matching) {
                 Subscription[] receivers = filtered(patterns.of(pattern), skipsPlain);
@@ -257,12 +272,18 @@ public final class PubSub {
 
     /** Sends a message to the subscribers of a channel in a shard that this server leads. Returns their number. */
     public int publishInShard(@Nullable RespConnection publisher, byte[] channel, byte[] message) {
-        return send(shardChannels.of(Bytes.wrap(channel)), publisher, SHARD_MESSAGE, channel, message);
+        return sendInShard(shardChannels, publisher, channel, message);
     }
 
     /** Sends a message to the subscribers of SSUBSCRIBE without cluster support. Returns their number. */
     public int publishWithoutShard(@Nullable RespConnection publisher, byte[] channel, byte[] message) {
-        return send(plainShardChannels.of(Bytes.wrap(channel)), publisher, SHARD_MESSAGE, channel, message);
+        return sendInShard(plainShardChannels, publisher, channel, message);
+    }
+
+    private int sendInShard(Channels registry, @Nullable RespConnection publisher, byte[] channel, byte[] message) {
+        try (var _ = publications.begin()) {
+            return send(registry.of(Bytes.wrap(channel)), publisher, SHARD_MESSAGE, channel, message);
+        }
     }
 
     private int send(Subscription[] receivers, @Nullable RespConnection publisher, byte[]... items) {

@@ -107,6 +107,12 @@ public final class ClientMessages {
         pubsubOf(ClientState.of(connection).port).afterMessages(connection, task);
     }
 
+    /** See {@link PubSub#withdrawAll}. */
+    public void withdrawAll(RespConnection connection) {
+        ClientState client = ClientState.of(connection);
+        pubsubOf(client.port).withdrawAll(client.subscriptions);
+    }
+
     public ChangeNotifier notifier() {
         return notifier;
     }

@@ -88,6 +88,9 @@ final class CommandTables {
                 "this is the Sentinel port; SENTINEL GET-MASTER-ADDR-BY-NAME names the port for data");
         sentinel = new OfPort(ofSentinel, plain.transactions); // Without MULTI, it queues nothing.
         for (OfPort port : List.of(cluster, plain, sentinel)) {
+            for (String name : List.of("quit", "reset")) {
+                port.commands.wrap(name, leave -> MessageGate.beforeLeaving(messages, leave));
+            }
             port.commands.describe(KvCommands::withHints);
             statistics.observe(port.commands);
             port.commands.guard(spec -> {

@@ -29,6 +29,18 @@ final class MessageGate implements CommandHandler {
         this.next = next;
     }
 
+    /**
+     * Wraps the function of a command that ends all subscriptions, so that the client gets each message whose publisher has counted it. The
+     * gate before all commands cannot do that, because the command may still be refused.
+     */
+    static CommandHandler beforeLeaving(ClientMessages messages, CommandHandler leave) {
+        MessageGate gate = new MessageGate(messages, leave);
+        return (connection, args, reply) -> {
+            messages.withdrawAll(connection);
+            gate.command(connection, args, reply);
+        };
+    }
+
     @Override
     public void command(RespConnection connection, byte[][] args, Reply reply) {
         ClientState client = ClientState.of(connection);

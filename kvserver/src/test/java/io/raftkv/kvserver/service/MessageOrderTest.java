@@ -110,6 +110,23 @@ class MessageOrderTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"SUBSCRIBE,UNSUBSCRIBE", "PSUBSCRIBE,PUNSUBSCRIBE", "SUBSCRIBE,RESET", "PSUBSCRIBE,RESET"})
+    void aClientThatLeavesGetsEachMessageThatCountsIt(String subscribe, String leave) throws IOException {
+        RawClient client = connect(2);
+        RawClient sender = connect(2);
+        for (int round = 0; round < ROUNDS; round++) {
+            client.call(subscribe, "news");
+            send(sender, "PUBLISH news hello;".repeat(100));
+            client.receive(1);
+            send(client, leave + ";ECHO end");
+
+            assertThat(sender.receive(100))
+                    .filteredOn(count -> count.toString().equals(":1"))
+                    .hasSize(until(client, "end").size() - 1);
+        }
+    }
+
     @Test
     void earlierCommandsKeepTheirOptionsOfTracking() throws IOException {
         RawClient client = connect(3);

@@ -4,6 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +42,12 @@ public final class CommandTable implements RespHandler {
     /** Adds a command with subcommands. Replaces an earlier one with the same name. */
     public CommandTable register(SubcommandTable command) {
         return register(command.spec(), command);
+    }
+
+    /** Replaces the function of a command without subcommands by one that may call it. */
+    public CommandTable wrap(String name, UnaryOperator<CommandHandler> wrapper) {
+        CommandRow row = Objects.requireNonNull(rows.get(name.getBytes(StandardCharsets.US_ASCII)), name);
+        return register(row.spec(), wrapper.apply(row.handler()));
     }
 
     /** Sets the error text for commands of Redis that this server does not have. */
