@@ -218,8 +218,8 @@ public final class KvHandler implements RespHandler {
     }
 
     @Override
-    public void tooLarge(RespConnection connection, String error, Reply reply) {
-        TransactionCommands.refuse(connection, error + Limits.SETTING, reply);
+    public void tooLarge(RespConnection connection, byte[][] head, String error, Reply reply) {
+        TransactionCommands.refuse(connection, head, error + Limits.SETTING, reply);
     }
 
     @Override

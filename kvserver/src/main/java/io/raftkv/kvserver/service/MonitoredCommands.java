@@ -10,8 +10,8 @@ import io.raftkv.resp.CommandTable;
 import io.raftkv.resp.RespConnection;
 
 /**
- * Selects the requests that MONITOR shows. As in Redis, the commands of a transaction appear at its EXEC, and EXEC is the only command that
- * appears although it is refused.
+ * Selects the requests that MONITOR shows, when they arrive. As in Redis, the commands of a transaction appear at its EXEC, and only EXEC appears
+ * although its table refuses it.
  *
  * <p>Threads: the loops of the connections.
  */

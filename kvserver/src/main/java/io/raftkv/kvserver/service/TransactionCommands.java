@@ -120,6 +120,7 @@ final class TransactionCommands {
         String mistake = rows.mistake(args);
         String refusal = mistake != null ? mistake : rows.refusal(connection, args);
         if (refusal != null) {
+            rows.observeReply(args, reply);
             refuse(connection, args, refusal, reply);
             return true;
         }

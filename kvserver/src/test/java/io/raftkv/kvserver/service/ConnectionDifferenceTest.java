@@ -2,6 +2,7 @@ package io.raftkv.kvserver.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftkv.kvserver.command.Limits;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -9,6 +10,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -62,6 +64,22 @@ class ConnectionDifferenceTest {
                             .containsExactlyInAnyOrderElementsOf(lines(theirMonitor));
                 }
             }
+        }
+    }
+
+    @Test
+    void refusalsEndOrSpoilATransactionAndAreCounted() throws Exception {
+        try (FakeServer server = new FakeServer(1, new Limits(1024, 1 << 20));
+                RawClient client = new RawClient("client", server.plainPort(), 2)) {
+            assertThat(client.call("EXEC", "x").text()).startsWith("EXECABORT");
+            assertThat(client.call("MULTI")).hasToString("+OK");
+            assertThat(client.call("RESET", "x").text()).startsWith("ERR wrong number");
+            assertThat(client.call("PING")).hasToString("+QUEUED");
+            assertThat(client.call("EXEC", "x".repeat(20 << 20)).text()).startsWith("EXECABORT");
+
+            assertThat(client.call("INFO", "all").text())
+                    .containsPattern("cmdstat_exec:calls=0,.*rejected_calls=1,")
+                    .containsPattern("cmdstat_reset:calls=0,.*rejected_calls=1,");
         }
     }
 

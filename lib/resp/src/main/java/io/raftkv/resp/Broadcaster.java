@@ -58,7 +58,7 @@ public final class Broadcaster {
         }
     }
 
-    /** Runs a task on the loop of a connection, after all messages and tasks that were sent to this loop before. */
+    /** Runs a task on the loop of a connection, after all messages and tasks that were sent to this loop before. Never within this call. */
     public void afterMessages(RespConnection connection, Runnable task) {
         connection.runOnLoop(() -> {
             Lane lane = lanes.get(connection.eventLoop());

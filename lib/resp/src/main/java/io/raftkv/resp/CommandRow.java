@@ -44,10 +44,14 @@ final class CommandRow implements CommandHandler {
         return gate;
     }
 
+    void begin(byte[][] args, Reply reply) {
+        reply.began(spec, observer, args);
+    }
+
     /** Executes the command if the number of arguments is correct and the client may do so. */
     @Override
     public void command(RespConnection connection, byte[][] args, Reply reply) {
-        reply.began(spec, observer, args);
+        begin(args, reply);
         if (!spec.accepts(args.length)) {
             reply.error(CommandTable.wrongArity(spec.name()));
             return;

@@ -136,6 +136,16 @@ public final class CommandTable implements RespHandler {
         }
     }
 
+    /** Lets the observer of a request's command see a reply that the caller sends in place of {@link #command}. */
+    public void observeReply(byte[][] args, Reply reply) {
+        CommandRow row = rowOf(args);
+        if (row == null) {
+            reply.began(null, ofUnknown, args);
+        } else {
+            row.begin(args, reply);
+        }
+    }
+
     /** Returns the description of a command, or null. */
     public @Nullable CommandSpec find(byte[] name) {
         CommandRow row = rows.get(name);
@@ -149,10 +159,15 @@ public final class CommandTable implements RespHandler {
 
     /** Returns the most precise description for a request: of the subcommand, the command, or null. */
     public @Nullable CommandSpec find(byte[][] args) {
+        CommandRow row = rowOf(args);
+        return row == null ? null : row.spec();
+    }
+
+    private @Nullable CommandRow rowOf(byte[][] args) {
         CommandRow row = rows.get(args[0]);
         SubcommandTable subcommands = row == null ? null : row.subcommands();
         CommandRow sub = subcommands == null || args.length < 2 ? null : subcommands.find(args[1]);
-        return sub != null ? sub.spec() : row == null ? null : row.spec();
+        return sub != null ? sub : row;
     }
 
     /**

@@ -198,7 +198,7 @@ final class RequestDecoder {
         return refusedHeap;
     }
 
-    /** Returns the short arguments with which it began. */
+    /** Returns the short arguments with which the last skipped request began. */
     byte[][] refusedHead() {
         return refusedHead;
     }
@@ -273,6 +273,11 @@ final class RequestDecoder {
     }
 
     private void skipArgument() {
+        if (arguments.length > 0) {
+            refusedHead = Arrays.stream(arguments, 0, Math.min(complete, HEAD_ARGUMENTS))
+                    .takeWhile(argument -> argument.length <= HEAD_ARGUMENT_BYTES)
+                    .toArray(byte[][]::new);
+        }
         arguments = NO_ARGUMENTS;
         skip = bulkBytes + 2L; // Includes the CRLF.
         state = State.SKIPPED_BYTES;
@@ -297,9 +302,6 @@ final class RequestDecoder {
             Claim.Outcome outcome = heap.apply(wanted);
             if (outcome == Claim.Outcome.REFUSED) {
                 refusedHeap = wanted;
-                refusedHead = Arrays.stream(arguments, 0, Math.min(complete, HEAD_ARGUMENTS))
-                        .takeWhile(argument -> argument.length <= HEAD_ARGUMENT_BYTES)
-                        .toArray(byte[][]::new);
                 skipArgument();
             }
             if (outcome != Claim.Outcome.GRANTED) {

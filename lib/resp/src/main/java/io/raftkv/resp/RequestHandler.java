@@ -303,7 +303,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
         connection.memory().dropRequest();
         PendingReply reply = connection.replies().add(connection, 0);
         if (isTooLarge) {
-            handler.tooLarge(connection, "ERR " + decoder.lastExcess(), reply);
+            handler.tooLarge(connection, decoder.refusedHead(), "ERR " + decoder.lastExcess(), reply);
         } else {
             String reason =
                     "there is no memory for the request: " + connection.memory().refusal(decoder.refusedHeap());

@@ -34,6 +34,15 @@ public interface RespHandler {
     }
 
     /**
+     * Like {@link #tooLarge(RespConnection, String, Reply)}, for a handler that needs to know the command.
+     *
+     * @param head see {@link #noMemory}
+     */
+    default void tooLarge(RespConnection connection, byte[][] head, String error, Reply reply) {
+        tooLarge(connection, error, reply);
+    }
+
+    /**
      * A request was skipped, because the heap has no room for it. The handler must reply as to a command.
      *
      * @param head the first few arguments, as far as they are short; may be empty
