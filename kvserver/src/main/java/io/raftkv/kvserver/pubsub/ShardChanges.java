@@ -8,6 +8,7 @@ import io.raftkv.kvserver.command.KeyEvents;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.kvserver.pubsub.TrackedClient.Options;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.resp.RespConnection;
 import java.util.ArrayList;
@@ -64,7 +65,12 @@ final class ShardChanges implements CommandLog.Observer {
     /** The last entry that has replaced a database of clients without cluster support. It may replace several of them. */
     private long replacedIndex;
 
+    private final Runnable afterUntrackedWrite = () -> written(null);
+
     private record Invalidation(TrackedClient client, Collection<Key> keys) {}
+
+    /** @param options those that the write was sent with. The next command of the pipeline may change them before the invalidations are sent */
+    private record Writer(TrackedClient client, Options options) {}
 
     ShardChanges(ShardGroup group, KeyspaceEvents events, ClientCaches caches, CommandLog.ScriptListener scripts) {
         this.group = group;
@@ -83,7 +89,7 @@ final class ShardChanges implements CommandLog.Observer {
             oldIndex = group.group().status().lastIndex();
             group.listenToScripts(new OfNewScripts());
             group.observers().add(this);
-            group.onWritten(this::written); // For good: a write may still succeed after the leadership has ended.
+            group.onWritten(this::beforeReply); // For good: a write may still succeed after the leadership has ended.
         } else if (led && !leads) {
             group.listenToScripts(null);
             group.observers().remove(this);
@@ -319,13 +325,18 @@ final class ShardChanges implements CommandLog.Observer {
         }
     }
 
-    /** A write has its reply. */
-    private void written(RespConnection writer) {
-        TrackedClient client = caches.clientAt(writer);
-        if (client != null && (!leads || !reads.isComplete())) {
-            client.invalidate(null);
-        } else if (client != null && !client.isBroadcast()) {
-            track(client, reads.all());
+    private Runnable beforeReply(RespConnection connection) {
+        TrackedClient client = caches.clientAt(connection);
+        Options options = client == null ? null : client.options();
+        return client == null || options == null ? afterUntrackedWrite : () -> written(new Writer(client, options));
+    }
+
+    /** @param writer null if the client has no cache */
+    private void written(@Nullable Writer writer) {
+        if (writer != null && (!leads || !reads.isComplete())) {
+            writer.client.invalidate(writer.options, null);
+        } else if (writer != null && !writer.options.isBroadcast()) {
+            track(writer.client, reads.all());
         }
         reads.clear();
         send(writer);
@@ -344,25 +355,31 @@ final class ShardChanges implements CommandLog.Observer {
         outdated.forEach(key -> due.add(new Invalidation(client, List.of(key))));
     }
 
-    private void send(@Nullable RespConnection writer) {
+    private void send(@Nullable Writer writer) {
         if (due.isEmpty()) {
             return;
         }
         Map<TrackedClient, Set<Key>> broadcast = new LinkedHashMap<>();
         for (Invalidation invalidation : due) {
             TrackedClient client = invalidation.client;
-            if (client.ignoresWritesOf(writer)) {
-                continue;
-            }
-            if (client.isBroadcast()) {
+            Options options = optionsOf(client, writer);
+            if (options != null && options.isBroadcast()) {
                 broadcast
                         .computeIfAbsent(client, first -> new LinkedHashSet<>())
                         .addAll(invalidation.keys);
             } else {
-                client.invalidate(invalidation.keys);
+                client.invalidate(options, invalidation.keys);
             }
         }
-        broadcast.forEach(TrackedClient::invalidateByPrefix);
+        broadcast.forEach((client, keys) -> client.invalidateByPrefix(optionsOf(client, writer), keys));
         due.clear();
+    }
+
+    /** Returns null if the client gets no invalidation for this write. */
+    private static @Nullable Options optionsOf(TrackedClient client, @Nullable Writer writer) {
+        if (writer == null || !writer.client.equals(client)) {
+            return client.options();
+        }
+        return writer.options.noLoop() ? null : writer.options;
     }
 }

@@ -123,12 +123,11 @@ public final class TrackedClient {
 
     /** Returns whether the client gets invalidations for this key without reading it. */
     boolean hasPrefixOf(Key key) {
-        return prefixOf(key) >= 0;
+        return prefixOf(options, key) >= 0;
     }
 
     /** Returns the place of the prefix of a key among those of the client, or -1. */
-    private int prefixOf(Key key) {
-        Options now = options;
+    private static int prefixOf(@Nullable Options now, Key key) {
         byte[] bytes = key.bytes();
         for (int i = 0; now != null && i < now.prefixes.size(); i++) {
             byte[] prefix = now.prefixes.get(i);
@@ -140,11 +139,11 @@ public final class TrackedClient {
     }
 
     /** Sends one invalidation for each prefix, as Redis does. */
-    void invalidateByPrefix(Collection<Key> keys) {
+    void invalidateByPrefix(@Nullable Options now, Collection<Key> keys) {
         keys.stream()
-                .collect(Collectors.groupingBy(this::prefixOf, TreeMap::new, Collectors.toList()))
+                .collect(Collectors.groupingBy(key -> prefixOf(now, key), TreeMap::new, Collectors.toList()))
                 .values()
-                .forEach(this::invalidate);
+                .forEach(ofPrefix -> invalidate(now, ofPrefix));
     }
 
     /** Returns null after {@link #close}. */
@@ -159,14 +158,13 @@ public final class TrackedClient {
         client = null;
     }
 
-    boolean ignoresWritesOf(@Nullable RespConnection writer) {
-        Options now = options;
-        return writer != null && now != null && now.noLoop && connection() == writer;
-    }
-
     /** Tells the client to drop the values of these keys, or all values if {@code keys} is null. */
     public void invalidate(@Nullable Collection<Key> keys) {
-        Options now = options;
+        invalidate(options, keys);
+    }
+
+    /** @param now the options that hold for this invalidation; null to send none */
+    void invalidate(@Nullable Options now, @Nullable Collection<Key> keys) {
         Subscriptions receiver = client;
         if (now == null || receiver == null || keys != null && keys.isEmpty()) {
             return;

@@ -39,7 +39,6 @@ import io.raftkv.raft.ReadMode;
 import io.raftkv.raft.ReplicaId;
 import io.raftkv.raft.session.SessionExpiry;
 import io.raftkv.raft.session.SessionMachine;
-import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.util.BitSet;
 import java.util.List;
@@ -386,8 +385,7 @@ public final class ShardGroup {
         return state.log().lastIndex();
     }
 
-    /** Sets the listener that gets the connection of each write, after the reply was sent and before the next write is applied. */
-    public void onWritten(@Nullable Consumer<RespConnection> listener) {
+    public void onWritten(@Nullable WriteListener listener) {
         service.onWritten(listener);
     }
 

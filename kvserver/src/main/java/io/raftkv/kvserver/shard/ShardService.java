@@ -32,7 +32,6 @@ import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.ReadMode;
 import io.raftkv.raft.session.SessionMachine;
 import io.raftkv.raft.session.SessionReply;
-import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;
@@ -104,7 +103,7 @@ public final class ShardService {
 
     private boolean closed;
 
-    private @Nullable Consumer<RespConnection> onWritten;
+    private @Nullable WriteListener onWritten;
 
     ShardService(
             RaftGroup group,
@@ -148,8 +147,7 @@ public final class ShardService {
         return writeHold;
     }
 
-    /** Sets the listener that gets the connection of each write, after the reply was sent and before the next write is applied. */
-    void onWritten(@Nullable Consumer<RespConnection> listener) {
+    void onWritten(@Nullable WriteListener listener) {
         onWritten = listener;
     }
 
@@ -421,6 +419,8 @@ public final class ShardService {
         if (writes.applied(request)) {
             retrySoon();
         }
+        Runnable afterReply =
+                onWritten == null ? null : onWritten.beforeReply(request.reply().connection());
         if (result instanceof RespValue value) {
             if (!isTurnedAway(request, value)) {
                 reply(request, marked(request, value));
@@ -443,8 +443,8 @@ public final class ShardService {
             throw new IllegalStateException(
                     "a write of shard " + shard() + " returned " + result + ", which is no reply");
         }
-        if (onWritten != null) {
-            onWritten.accept(request.reply().connection());
+        if (afterReply != null) {
+            afterReply.run();
         }
     }
 

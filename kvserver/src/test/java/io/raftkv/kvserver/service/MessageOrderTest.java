@@ -136,6 +136,29 @@ class MessageOrderTest {
         assertThat(until(client, "PONG")).containsExactly("+OK", "+OK", "\"1\"", "+PONG");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "GET a,SET a 1;CLIENT TRACKING ON NOLOOP",
+        "GET a,SET a 1;CLIENT TRACKING OFF;CLIENT TRACKING ON",
+        "PING,MULTI;GET a;SET a 1;EXEC;CLIENT TRACKING ON NOLOOP",
+        "CLIENT TRACKING OFF;CLIENT TRACKING ON BCAST PREFIX a,SET a 1;CLIENT TRACKING ON BCAST NOLOOP PREFIX b"
+    })
+    void aChangeOfTrackingKeepsTheInvalidationOfAnEarlierWrite(String before, String commands) throws Exception {
+        try (FakeServer oneShard = new FakeServer(1)) {
+            // At least one of them shares the loop of the shard.
+            for (int port : List.of(oneShard.port(), oneShard.port(), oneShard.plainPort(), oneShard.plainPort())) {
+                try (RawClient client = new RawClient("client", port, 3)) {
+                    send(client, "CLIENT TRACKING ON;" + before + ";ECHO ready");
+                    until(client, "ready");
+
+                    send(client, commands);
+
+                    assertThat(until(client, "invalidate").getLast()).contains("\"a\"");
+                }
+            }
+        }
+    }
+
     @Test
     void aMonitorGetsEarlierLinesBeforeItsPong() throws IOException {
         RawClient monitor = connect(2);
