@@ -17,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -70,7 +71,12 @@ final class ShardChanges implements CommandLog.Observer {
     private record Invalidation(TrackedClient client, Collection<Key> keys) {}
 
     /** @param options those that the write was sent with. The next command of the pipeline may change them before the invalidations are sent */
-    private record Writer(TrackedClient client, Options options) {}
+    private record Writer(TrackedClient client, Options options) {
+        /** Returns the options that name the receiver. The client may have turned tracking off only to change its mode. */
+        Options latest() {
+            return Objects.requireNonNullElse(client.options(), options);
+        }
+    }
 
     ShardChanges(ShardGroup group, KeyspaceEvents events, ClientCaches caches, CommandLog.ScriptListener scripts) {
         this.group = group;
@@ -334,7 +340,7 @@ final class ShardChanges implements CommandLog.Observer {
     /** @param writer null if the client has no cache */
     private void written(@Nullable Writer writer) {
         if (writer != null && (!leads || !reads.isComplete())) {
-            writer.client.invalidate(writer.options, null);
+            writer.client.invalidate(writer.latest(), null);
         } else if (writer != null && !writer.options.isBroadcast()) {
             track(writer.client, reads.all());
         }
@@ -380,6 +386,6 @@ final class ShardChanges implements CommandLog.Observer {
         if (writer == null || !writer.client.equals(client)) {
             return client.options();
         }
-        return writer.options.noLoop() ? null : writer.options;
+        return writer.options.noLoop() ? null : writer.latest();
     }
 }

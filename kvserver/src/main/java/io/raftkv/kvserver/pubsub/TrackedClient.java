@@ -40,7 +40,9 @@ public final class TrackedClient {
     private volatile @Nullable Subscriptions client;
 
     private volatile @Nullable Options options;
-    private volatile boolean hasBrokenRedirect;
+    /** The id of the closed connection that has missed an invalidation, or 0. */
+    private volatile long brokenRedirect;
+
     private boolean isCaching;
 
     /**
@@ -86,13 +88,14 @@ public final class TrackedClient {
 
     void setOptions(@Nullable Options newOptions) {
         options = newOptions;
-        hasBrokenRedirect = false;
+        brokenRedirect = 0;
         isCaching = false;
     }
 
     /** Returns whether an invalidation could not be sent, because the other connection was closed. */
     public boolean hasBrokenRedirect() {
-        return hasBrokenRedirect;
+        Options now = options;
+        return now != null && now.redirect != 0 && now.redirect == brokenRedirect;
     }
 
     /** Returns whether {@code CLIENT CACHING} was sent for the next command. */
@@ -171,7 +174,7 @@ public final class TrackedClient {
         }
         Subscriptions target = now.redirect == 0 ? receiver : clients.apply(now.redirect);
         if (target == null) {
-            hasBrokenRedirect = true;
+            brokenRedirect = now.redirect;
             send(receiver, RespValue.push("tracking-redir-broken", RespValue.integer(now.redirect)), false);
             return;
         }

@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -156,6 +157,26 @@ class MessageOrderTest {
                     assertThat(until(client, "invalidate").getLast()).contains("\"a\"");
                 }
             }
+        }
+    }
+
+    @Test
+    void aNewRedirectIsNotBrokenByTheInvalidationOfAnEarlierWrite() throws IOException {
+        String healthy = connect(3).call("CLIENT", "ID").text();
+        for (int round = 0; round < 4; round++) {
+            RawClient client = connect(3);
+            RawClient other = connect(3);
+            String gone = other.call("CLIENT", "ID").text();
+            send(client, "CLIENT TRACKING ON REDIRECT " + gone + ";GET a;ECHO ready");
+            until(client, "ready");
+            other.close();
+            await().until(() ->
+                    !client.call("CLIENT", "LIST", "ID", gone).text().contains("id="));
+
+            send(client, "SET a 1;CLIENT TRACKING ON REDIRECT " + healthy + ";GET a;CLIENT TRACKINGINFO");
+
+            assertThat(until(client, "flags").getLast()).doesNotContain("broken_redirect");
+            connect(2); // The next client gets the other loop.
         }
     }
 
