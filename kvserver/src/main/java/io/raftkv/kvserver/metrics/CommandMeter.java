@@ -60,20 +60,31 @@ final class CommandMeter implements CommandObserver {
         failuresInside.reset();
     }
 
-    @Override
-    public void replied(RespConnection connection, byte[][] args, long nanos, @Nullable String error) {
-        MeasuredClient client = MeasuredClient.of(connection);
+    private void countReply(MeasuredClient client, @Nullable String error) {
         // Errors between servers, such as MOVED after an election, cause a retry, or count at the server of the client.
         if (isOfServers && (error == null || !CommandStatistics.deniesAccess(error))) {
             client.countAsServer();
         } else if (error != null) {
             statistics.countError(error);
         }
-        CommandTimes times = client.statistics().of(number);
+    }
+
+    @Override
+    public void refused(RespConnection connection, byte[][] args, String error) {
+        MeasuredClient client = MeasuredClient.of(connection);
+        countReply(client, error);
+        client.statistics().of(number).rejected();
+    }
+
+    @Override
+    public void replied(RespConnection connection, byte[][] args, long nanos, @Nullable String error) {
         if (error != null && CommandStatistics.isRejection(error)) {
-            times.rejected();
+            refused(connection, args, error);
             return;
         }
+        MeasuredClient client = MeasuredClient.of(connection);
+        countReply(client, error);
+        CommandTimes times = client.statistics().of(number);
         times.executed(nanos);
         if (error != null) {
             times.failed();

@@ -28,22 +28,9 @@ import java.util.function.BiConsumer;
  * <p>Threads: any.
  */
 public final class CommandStatistics {
-    /** Begins the error for a command that a subscriber may not send. */
-    public static final String NOT_FOR_SUBSCRIBERS = "ERR Can't execute '";
-
     /** Codes of errors with which a server refuses a command before it is executed. */
     private static final Set<String> REJECTIONS = Set.of(
-            "ASK",
-            "CLUSTERDOWN",
-            "CROSSSLOT",
-            "EXECABORT",
-            "LOADING",
-            "MOVED",
-            "NOAUTH",
-            "NOPERM",
-            "OOM",
-            "READONLY",
-            "TRYAGAIN");
+            "ASK", "CLUSTERDOWN", "CROSSSLOT", "LOADING", "MOVED", "NOAUTH", "NOPERM", "OOM", "READONLY", "TRYAGAIN");
 
     private static final Set<String> DENIALS = Set.of("DENIED", "NOAUTH", "NOPERM");
 
@@ -110,9 +97,7 @@ public final class CommandStatistics {
 
     /** Returns whether a command was refused before its execution. */
     static boolean isRejection(String error) {
-        return REJECTIONS.contains(codeOf(error))
-                || error.startsWith(WRONG_ARITY)
-                || error.startsWith(NOT_FOR_SUBSCRIBERS);
+        return REJECTIONS.contains(codeOf(error)) || error.startsWith(WRONG_ARITY);
     }
 
     static boolean deniesAccess(String error) {

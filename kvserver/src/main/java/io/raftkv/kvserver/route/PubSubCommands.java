@@ -4,7 +4,6 @@ import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.engine.Key;
-import io.raftkv.kvserver.metrics.CommandStatistics;
 import io.raftkv.kvserver.pubsub.ChangeNotifier;
 import io.raftkv.kvserver.pubsub.PeerMessages;
 import io.raftkv.kvserver.pubsub.PubSub;
@@ -101,7 +100,7 @@ public final class PubSubCommands {
             return CommandGate.OPEN;
         }
         return (connection, args) -> takesRepliesForMessages(connection)
-                ? CommandStatistics.NOT_FOR_SUBSCRIBERS + command.name()
+                ? "ERR Can't execute '" + command.name()
                         + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context"
                 : null;
     }

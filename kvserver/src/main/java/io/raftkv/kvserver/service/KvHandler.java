@@ -29,6 +29,7 @@ import io.raftkv.kvserver.tools.Shutdown;
 import io.raftkv.kvserver.tools.ToolCommands;
 import io.raftkv.protocol.WrongPort;
 import io.raftkv.resp.CommandSpec;
+import io.raftkv.resp.CommandTable;
 import io.raftkv.resp.OpenConnections;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
@@ -85,7 +86,7 @@ public final class KvHandler implements RespHandler {
         activity = new ServerActivity(statistics, shards.memory);
         messages = new ClientMessages(shards, access.log(), statistics, monitors);
         gates = new OrderGate(new MessageGate(
-                messages, new MemoryGate(memory, () -> shards.table.groups().size(), this::executeNow)));
+                messages, new MemoryGate(memory, () -> shards.table.groups().size(), this::tableOf, this::executeNow)));
         tools = new ToolCommands(shards, config, shared, statistics, activity, monitors, pause, messages, gate);
         table = shards.table;
         sharedDatabase = new SharedDatabase(
@@ -202,6 +203,10 @@ public final class KvHandler implements RespHandler {
         };
     }
 
+    private CommandTable tableOf(RespConnection connection) {
+        return portOf(connection).commands();
+    }
+
     @Override
     public void command(RespConnection connection, byte[][] args, Reply reply) {
         if (!pause.isActive() || !pause.hold(toPause(connection, args), connection, args, reply)) {
@@ -211,7 +216,7 @@ public final class KvHandler implements RespHandler {
 
     /** Returns the command that decides whether a pause concerns a request. */
     private @Nullable CommandSpec toPause(RespConnection connection, byte[][] args) {
-        CommandSpec command = portOf(connection).commands().find(args[0]);
+        CommandSpec command = tableOf(connection).find(args[0]);
         return command != null && command.name().equals("rkv.plain") && args.length > 2
                 ? tables.plain.commands().find(args[2])
                 : command;
@@ -219,12 +224,12 @@ public final class KvHandler implements RespHandler {
 
     @Override
     public void tooLarge(RespConnection connection, byte[][] head, String error, Reply reply) {
-        TransactionCommands.refuse(connection, head, error + Limits.SETTING, reply);
+        TransactionCommands.refuse(tableOf(connection), head, error + Limits.SETTING, reply);
     }
 
     @Override
     public void noMemory(RespConnection connection, byte[][] head, String reason, Reply reply) {
-        skipped.reply(portOf(connection).commands(), head, reason, reply);
+        skipped.reply(tableOf(connection), head, reason, reply);
     }
 
     private void execute(RespConnection connection, byte[][] args, Reply reply) {
@@ -246,9 +251,9 @@ public final class KvHandler implements RespHandler {
             reply.holdMessages();
         }
         if (unknown != null) {
-            TransactionCommands.refuse(connection, unknown, reply);
+            TransactionCommands.refuse(port.commands(), new byte[0][], unknown, reply);
         } else if (excess != null) {
-            TransactionCommands.refuse(connection, args, excess, reply);
+            TransactionCommands.refuse(port.commands(), args, excess, reply);
         } else if (!port.transactions().queue(connection, args, reply)) {
             port.commands().command(connection, args, reply);
         }

@@ -12,11 +12,13 @@ import io.raftkv.ledger.Claim;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandNameMap;
 import io.raftkv.resp.CommandSpec;
+import io.raftkv.resp.CommandTable;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RequestHeap;
 import io.raftkv.resp.RespConnection;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +46,7 @@ final class MemoryGate implements CommandHandler {
 
     private final ServerMemory memory;
     private final IntSupplier replicas;
+    private final Function<RespConnection, CommandTable> tables;
     private final CommandHandler next;
 
     /**
@@ -57,9 +60,14 @@ final class MemoryGate implements CommandHandler {
     }
 
     /** @param replicas returns the number of shards on this server */
-    MemoryGate(ServerMemory memory, IntSupplier replicas, CommandHandler next) {
+    MemoryGate(
+            ServerMemory memory,
+            IntSupplier replicas,
+            Function<RespConnection, CommandTable> tables,
+            CommandHandler next) {
         this.memory = memory;
         this.replicas = replicas;
+        this.tables = tables;
         this.next = next;
     }
 
@@ -146,7 +154,7 @@ final class MemoryGate implements CommandHandler {
                 execute(need, args, reply);
             } else {
                 TransactionCommands.refuse(
-                        connection, args, need.isTooLong ? TOO_LONG : "OOM " + claim.refusal(), reply);
+                        tables.apply(connection), args, need.isTooLong ? TOO_LONG : "OOM " + claim.refusal(), reply);
             }
         } finally {
             connection.resumeInput();

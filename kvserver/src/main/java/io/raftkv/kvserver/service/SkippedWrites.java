@@ -43,7 +43,7 @@ final class SkippedWrites {
         String name = head.length == 0 ? "" : CommandSpec.lowerCase(head[0]);
         String work = name.equals("rkv.forward") && head.length > 2 ? CommandSpec.lowerCase(head[2]) : "";
         if (!name.equals("rkv.once") && !WRITES.contains(work)) {
-            TransactionCommands.refuse(connection, head, "OOM " + reason, reply);
+            TransactionCommands.refuse(rows, head, "OOM " + reason, reply);
             return;
         }
         ShardTask refusal = null;
@@ -55,7 +55,7 @@ final class SkippedWrites {
             }
         }
         if (refusal == null) {
-            TransactionCommands.refuse(connection, "TRYAGAIN " + reason, reply);
+            TransactionCommands.refuse(rows, head, "TRYAGAIN " + reason, reply);
         } else {
             new Delivery(shards.table, refusal, reply).submit();
         }

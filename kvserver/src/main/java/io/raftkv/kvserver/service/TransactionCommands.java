@@ -120,8 +120,7 @@ final class TransactionCommands {
         String mistake = rows.mistake(args);
         String refusal = mistake != null ? mistake : rows.refusal(connection, args);
         if (refusal != null) {
-            rows.observeReply(args, reply);
-            refuse(connection, args, refusal, reply);
+            refuse(rows, args, refusal, reply);
             return true;
         }
         String name = CommandSpec.lowerCase(args[0]);
@@ -154,34 +153,28 @@ final class TransactionCommands {
             }
             reply.send(QUEUED);
         } catch (CommandException e) {
-            transaction.isBroken = true;
-            reply.send(e.reply());
+            refuse(rows, args, e.reply().errorMessage(), reply);
         }
         return true;
     }
 
-    /** Replies to a request that cannot be executed. If the request belongs to a transaction, EXEC fails. */
-    static void refuse(RespConnection connection, String error, Reply reply) {
-        Transaction transaction = ClientState.of(connection).transaction;
-        if (transaction != null) {
-            transaction.isBroken = true;
-        }
-        reply.error(error);
-    }
-
     /**
-     * Like {@link #refuse(RespConnection, String, Reply)}. An EXEC that is refused ends its transaction and the watching of keys.
+     * Replies to a request that cannot be executed. If the request belongs to a transaction, EXEC fails. An EXEC that is refused ends its
+     * transaction and the watching of keys.
      *
-     * @param head the first arguments of the request, as far as they are known
+     * @param head see {@link CommandTable#refuse}
      */
-    static void refuse(RespConnection connection, byte[][] head, String error, Reply reply) {
-        ClientState client = ClientState.of(connection);
+    static void refuse(CommandTable rows, byte[][] head, String error, Reply reply) {
+        ClientState client = ClientState.of(reply.connection());
         if (isExec(client, head)) {
             client.reset();
-            reply.error("EXECABORT Transaction discarded because of: " + error.replaceFirst("^ERR ", ""));
-        } else {
-            refuse(connection, error, reply);
+            rows.refuse(head, "EXECABORT Transaction discarded because of: " + error.replaceFirst("^ERR ", ""), reply);
+            return;
         }
+        if (client.transaction != null) {
+            client.transaction.isBroken = true;
+        }
+        rows.refuse(head, error, reply);
     }
 
     private static boolean isExec(ClientState client, byte[][] head) {

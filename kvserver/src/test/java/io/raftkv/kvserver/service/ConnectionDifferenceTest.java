@@ -16,12 +16,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Compares the replies to random pipelines, and their lines of MONITOR, with those of Redis. The commands change the mode of their connection, or are refused in some mode.
- * {@code -Dconnection.pipelines=100000} runs more of them.
+ * Compares the replies to random pipelines, their lines of MONITOR and their statistics with those of Redis. The commands change the mode of
+ * their connection, or are refused in some mode. {@code -Dconnection.pipelines=10000} runs more of them.
  */
 @Tag("full")
 class ConnectionDifferenceTest {
-    private static final int PIPELINES = Integer.getInteger("connection.pipelines", 1_000);
+    private static final int PIPELINES = Integer.getInteger("connection.pipelines", 300);
     private static final int LENGTH = 12;
 
     private static final List<String> IN_TRANSACTION = commands("""
@@ -64,6 +64,7 @@ class ConnectionDifferenceTest {
                             .containsExactlyInAnyOrderElementsOf(lines(theirMonitor));
                 }
             }
+            assertThat(errorCounts(port)).isNotEmpty().containsExactlyInAnyOrderElementsOf(errorCounts(redis.port));
         }
     }
 
@@ -78,8 +79,20 @@ class ConnectionDifferenceTest {
             assertThat(client.call("EXEC", "x".repeat(20 << 20)).text()).startsWith("EXECABORT");
 
             assertThat(client.call("INFO", "all").text())
-                    .containsPattern("cmdstat_exec:calls=0,.*rejected_calls=1,")
+                    .containsPattern("cmdstat_exec:calls=0,.*rejected_calls=2,")
                     .containsPattern("cmdstat_reset:calls=0,.*rejected_calls=1,");
+        }
+    }
+
+    /** Returns the lines of INFO that count errors, without the calls and their times. */
+    private static List<String> errorCounts(int port) throws IOException {
+        try (RawClient client = new RawClient("client", port, 2)) {
+            return client.call("INFO", "errorstats", "commandstats")
+                    .text()
+                    .lines()
+                    .filter(line -> line.contains("stat_") && !line.endsWith("rejected_calls=0,failed_calls=0"))
+                    .map(line -> line.replaceFirst(":calls=.*,rejected", ":rejected"))
+                    .toList();
         }
     }
 

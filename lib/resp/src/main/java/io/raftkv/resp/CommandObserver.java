@@ -16,4 +16,9 @@ public interface CommandObserver {
      * @param error the error text, or null if the reply is none
      */
     void replied(RespConnection connection, byte[][] args, long nanos, @Nullable String error);
+
+    /** Is called in place of {@link #replied} if the command was refused before its execution. */
+    default void refused(RespConnection connection, byte[][] args, String error) {
+        replied(connection, args, 0, error);
+    }
 }

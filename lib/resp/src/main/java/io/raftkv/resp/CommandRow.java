@@ -44,23 +44,24 @@ final class CommandRow implements CommandHandler {
         return gate;
     }
 
-    void begin(byte[][] args, Reply reply) {
-        reply.began(spec, observer, args);
+    /** Replies with an error in place of an execution. */
+    void refuse(byte[][] args, String error, Reply reply) {
+        CommandObserver counts = observer;
+        reply.began(
+                spec, counts == null ? null : (connection, _, _, _) -> counts.refused(connection, args, error), args);
+        reply.error(error);
     }
 
     /** Executes the command if the number of arguments is correct and the client may do so. */
     @Override
     public void command(RespConnection connection, byte[][] args, Reply reply) {
-        begin(args, reply);
-        if (!spec.accepts(args.length)) {
-            reply.error(CommandTable.wrongArity(spec.name()));
-            return;
-        }
-        String refusal = gate.refusal(connection, args);
+        reply.began(spec, observer, args); // Before the gate, whose log names the last command of the client.
+        String refusal =
+                spec.accepts(args.length) ? gate.refusal(connection, args) : CommandTable.wrongArity(spec.name());
         if (refusal == null) {
             handler.command(connection, args, reply);
         } else {
-            reply.error(refusal);
+            refuse(args, refusal, reply);
         }
     }
 }

@@ -94,6 +94,7 @@ public final class CommandTable implements RespHandler {
             SubcommandTable subcommands = row.subcommands();
             if (subcommands != null) {
                 subcommands.rows().forEach(sub -> sub.observe(observers.apply(sub.spec())));
+                subcommands.observeUnknown(ofUnknownCommands);
             }
         }
     }
@@ -129,20 +130,24 @@ public final class CommandTable implements RespHandler {
     public void command(RespConnection connection, byte[][] args, Reply reply) {
         CommandRow row = rows.get(args[0]);
         if (row == null) {
-            reply.began(null, ofUnknown, args);
-            reply.error(missing(args));
+            refuse(args, missing(args), reply);
         } else {
             row.command(connection, args, reply);
         }
     }
 
-    /** Lets the observer of a request's command see a reply that the caller sends in place of {@link #command}. */
-    public void observeReply(byte[][] args, Reply reply) {
-        CommandRow row = rowOf(args);
-        if (row == null) {
-            reply.began(null, ofUnknown, args);
+    /**
+     * Replies with an error in place of {@link #command}. The observer of the request's command learns of it.
+     *
+     * @param head the first arguments of the request; none if its command counts as unknown
+     */
+    public void refuse(byte[][] head, String error, Reply reply) {
+        CommandRow row = head.length == 0 ? null : rowOf(head);
+        if (row == null || row.subcommands() != null && head.length > 1) {
+            reply.began(null, ofUnknown, head);
+            reply.error(error);
         } else {
-            row.begin(args, reply);
+            row.refuse(head, error, reply);
         }
     }
 

@@ -26,6 +26,7 @@ public final class SubcommandTable implements CommandHandler {
     private final CommandSpec command;
     private final CommandNameMap<CommandRow> rows = new CommandNameMap<>();
     private @Nullable CommandHandler alone;
+    private @Nullable CommandObserver ofUnknown;
     private CommandGate gate = CommandGate.OPEN;
     private Function<byte[][], String> unknown = CommandTable::unknownSubcommand;
 
@@ -108,6 +109,10 @@ public final class SubcommandTable implements CommandHandler {
         rows.all().forEach(row -> row.guard(gates.apply(row.spec())));
     }
 
+    void observeUnknown(CommandObserver observer) {
+        ofUnknown = observer;
+    }
+
     CommandGate gate(byte[][] args) {
         CommandRow row = args.length < 2 ? null : rows.get(args[1]);
         return row == null ? gate : row.gate();
@@ -147,6 +152,7 @@ public final class SubcommandTable implements CommandHandler {
         }
         CommandRow row = rows.get(args[1]);
         if (row == null) {
+            reply.began(null, ofUnknown, args);
             reply.error(unknown.apply(args));
         } else {
             row.command(connection, args, reply);

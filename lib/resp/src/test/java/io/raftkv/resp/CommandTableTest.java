@@ -132,7 +132,8 @@ class CommandTableTest {
         assertThat(ask("client reply skip") + ask("ping") + ask("ping")).isEmpty();
         assertThat(connection.pendingReplies()).isZero();
         assertThat(ask("client reply on")).isEqualTo("+OK~");
-        assertThat(ask("client reply skip") + ask("reset")).isEqualTo("+RESET~");
+        assertThat(ask("client reply off") + ask("reset")).isEqualTo("+RESET~");
+        assertThat(ask("client reply skip") + ask("reset") + ask("ping")).isEqualTo("+PONG~");
     }
 
     @Test
