@@ -63,7 +63,7 @@ class UserRightsTest {
         return words;
     }
 
-    /** Returns the requests whose error has another code. */
+    /** Returns the requests whose error has another code. As in Redis, EXEC has the code behind its own. */
     private static List<String> others(int port, String code, String... login) throws IOException {
         List<String> others = new ArrayList<>();
         try (RawClient client = new RawClient("raftkv", port, 2)) {
@@ -72,7 +72,8 @@ class UserRightsTest {
             }
             for (String[] request : requests()) {
                 RawReply reply = client.call(request);
-                if (!reply.text().startsWith(code + " ")) {
+                String before = request[0].equals("exec") ? "EXECABORT Transaction discarded because of: " : "";
+                if (!reply.text().startsWith(before + code + " ")) {
                     others.add(String.join(" ", request) + ": " + reply);
                 }
             }
