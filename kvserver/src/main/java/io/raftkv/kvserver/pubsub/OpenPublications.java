@@ -40,7 +40,7 @@ final class OpenPublications {
     /** Begins a publication. The caller must close the result once. */
     Epoch begin() {
         while (true) {
-            Epoch epoch = present.get();
+            Epoch epoch = Objects.requireNonNull(present.get());
             if (epoch.holders.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0) {
                 return epoch;
             }

@@ -66,6 +66,7 @@ final class ShardChanges implements CommandLog.Observer {
     /** The last entry that has replaced a database of clients without cluster support. It may replace several of them. */
     private long replacedIndex;
 
+    @SuppressWarnings("UnnecessaryLambda") // Saves an object for each write.
     private final Runnable afterUntrackedWrite = () -> written(null);
 
     private record Invalidation(TrackedClient client, Collection<Key> keys) {}
