@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Accepts connections of members of the cluster, for libraries that use the sockets of the JDK. {@link #accept} returns only
- * connections whose handshake has ended, so silent strangers do not block the caller.
+ * connections whose handshake has ended, so silent strangers do not block the caller. {@link #close} ends those that it has not returned.
  *
  * <p>Threads: any. One thread of this class accepts, and one thread for each handshake waits for the other side.
  */
@@ -65,6 +65,9 @@ final class MemberServerSocket extends ServerSocket {
                 }
             }
         }
+        // The other side would keep sending to these. The order matters, because a handshake may end meanwhile.
+        undecided.all().forEach(MemberServerSocket::closeQuietly);
+        members.forEach(MemberServerSocket::closeQuietly);
     }
 
     private void decide(HandshakeSocket socket) {
@@ -77,7 +80,9 @@ final class MemberServerSocket extends ServerSocket {
             secured.setSoTimeout(0);
             members.add(secured);
         } catch (IOException e) {
-            RefusedConnections.log(from, TlsReasons.of(e));
+            if (!isClosed()) {
+                RefusedConnections.log(from, TlsReasons.of(e));
+            }
             closeQuietly(socket);
         } finally {
             socket.end();
