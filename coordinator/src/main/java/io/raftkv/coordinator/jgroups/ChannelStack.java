@@ -38,6 +38,10 @@ final class ChannelStack {
     private static final int MERGE_MAX_MS = 1_000;
     /** How long the first node searches for others. A longer search only delays the start, because views merge later. */
     private static final int JOIN_TIMEOUT_MS = 300;
+    /** A node cannot send while it joins, and JGroups repeats the request also to a member that has left. It stops after two. */
+    private static final int JOIN_ATTEMPTS = 3;
+    /** No node joins or leaves while JGroups waits for the acknowledgements of a view. Nothing here depends on them. */
+    private static final int VIEW_ACK_MS = 200;
 
     private static final int CONNECT_TIMEOUT_MS = 300;
     private static final int SILENCE_MS = 3_000;
@@ -65,7 +69,11 @@ final class ChannelStack {
         stack.add(new NAKACK2().useMcastXmit(false));
         stack.add(new UNICAST3());
         stack.add(new STABLE());
-        stack.add(new GMS().setJoinTimeout(JOIN_TIMEOUT_MS).printLocalAddress(false));
+        stack.add(new GMS()
+                .setJoinTimeout(JOIN_TIMEOUT_MS)
+                .setMaxJoinAttempts(JOIN_ATTEMPTS)
+                .setViewAckCollectionTimeout(VIEW_ACK_MS)
+                .printLocalAddress(false));
         stack.add(new MFC());
         stack.add(new UFC());
         FRAG4 fragments = new FRAG4();
@@ -119,7 +127,7 @@ final class ChannelStack {
     }
 
     /** Leaves out names that have no address yet. */
-    private static List<PhysicalAddress> physical(Collection<InetSocketAddress> addresses) {
+    static List<PhysicalAddress> physical(Collection<InetSocketAddress> addresses) {
         return addresses.stream()
                 .filter(address -> !address.isUnresolved())
                 .<PhysicalAddress>map(IpAddress::new)

@@ -18,6 +18,7 @@ import org.jgroups.Address;
 import org.jgroups.BytesMessage;
 import org.jgroups.JChannel;
 import org.jgroups.Message;
+import org.jgroups.PhysicalAddress;
 import org.jgroups.Receiver;
 import org.jgroups.View;
 import org.jgroups.protocols.UNICAST3;
@@ -28,7 +29,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends frames between the nodes of a coordinator, over a JGroups channel. Nodes are addressed by their persistent ids. The JGroups
- * address of a node is taken from the last frame that it sent.
+ * address of a node is taken from the last frame that it sent. Frames need no common view, which can take seconds after a restart.
  *
  * <p>Frames of one sender arrive in order. A frame is dropped if the address of the peer is not known, or its queue is full.
  *
@@ -43,8 +44,13 @@ public final class NodeChannel implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(NodeChannel.class);
     private static final long MAX_QUEUED_BYTES = 64L * 1024 * 1024;
-    /** Announcements overtake other frames and need no credits. */
-    private static final Message.Flag[] ANNOUNCEMENT_FLAGS = {Message.Flag.OOB, Message.Flag.NO_FC};
+    /**
+     * Announcements overtake other frames and need no credits. They are repeated anyway, so JGroups does not number them: a node drops
+     * those of a new member until it has the new view, and that gap would block later views until a retransmission.
+     */
+    private static final Message.Flag[] ANNOUNCEMENT_FLAGS = {
+        Message.Flag.OOB, Message.Flag.NO_FC, Message.Flag.NO_RELIABILITY
+    };
 
     private static final Message.Flag[] SILENT_FLAGS = {Message.Flag.NO_RELIABILITY, Message.Flag.NO_FC};
     /** Heartbeats and votes are shorter. */
@@ -58,6 +64,7 @@ public final class NodeChannel implements AutoCloseable {
     private final Map<Long, Outlet> outlets = new ConcurrentHashMap<>();
     private final Set<String> refusedOnce = ConcurrentHashMap.newKeySet();
     private final SendQueue announcements;
+    private volatile List<PhysicalAddress> known = List.of();
     private volatile Set<Address> view = Set.of();
     private volatile UUID clusterId = FrameHeader.NO_CLUSTER;
     private volatile boolean closed;
@@ -114,8 +121,7 @@ public final class NodeChannel implements AutoCloseable {
         } catch (Exception e) { // JChannel declares no narrower exception.
             throw new IOException("cannot set up the channel between coordinator nodes: " + e.getMessage(), e);
         }
-        announcements = new SendQueue(
-                "raftkv-coordinator-announcement", MAX_QUEUED_BYTES, frame -> sendNow(null, frame, ANNOUNCEMENT_FLAGS));
+        announcements = new SendQueue("raftkv-coordinator-announcement", MAX_QUEUED_BYTES, this::announce);
     }
 
     /**
@@ -153,6 +159,7 @@ public final class NodeChannel implements AutoCloseable {
                 .map(peer -> new InetSocketAddress(peer.getHostString(), peer.getPort()))
                 .toList();
         ChannelStack.know(channel.getProtocolStack(), listed, peers);
+        known = ChannelStack.physical(peers);
     }
 
     /** Sends a frame to one node; returns false if it was dropped. */
@@ -163,7 +170,7 @@ public final class NodeChannel implements AutoCloseable {
         return outlets.computeIfAbsent(node, Outlet::new).offer(type, body);
     }
 
-    /** Sends an announcement to all reachable nodes. */
+    /** Sends an announcement to the nodes of the view, and to the addresses of {@link #know}. A node may get it twice, or not at all. */
     public void sendToAll(ByteBuffer body) {
         announcements.offer(frame(FrameType.ANNOUNCEMENT, body));
     }
@@ -189,6 +196,11 @@ public final class NodeChannel implements AutoCloseable {
         ByteBuffer frame = ByteBuffer.allocate(FrameHeader.BYTES + body.remaining());
         new FrameHeader(type, clusterId, options.node()).putTo(frame);
         return frame.put(body).flip();
+    }
+
+    private void announce(ByteBuffer frame) {
+        sendNow(null, frame, ANNOUNCEMENT_FLAGS);
+        known.forEach(peer -> sendNow(peer, frame, ANNOUNCEMENT_FLAGS));
     }
 
     private void sendNow(@Nullable Address to, ByteBuffer frame, Message.Flag... flags) {

@@ -16,8 +16,15 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.awaitility.Awaitility;
+import org.jgroups.BytesMessage;
+import org.jgroups.JChannel;
+import org.jgroups.Message;
+import org.jgroups.Receiver;
 import org.jgroups.protocols.PerDestinationBundler;
 import org.jgroups.protocols.TCP;
+import org.jgroups.protocols.UNICAST3;
+import org.jgroups.stack.IpAddress;
+import org.jgroups.stack.Protocol;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -84,9 +91,10 @@ class NodeChannelTest {
     void eachPeerHasItsOwnSenderThread() throws IOException {
         NodeChannel.Options options = new NodeChannel.Options("c", 1, "127.0.0.1", 0, List.of(), List.of(), null);
         TCP transport = (TCP) ChannelStack.protocols(options).get(0);
-        assertThat(transport.getBundler()).isInstanceOfSatisfying(PerDestinationBundler.class, bundler -> assertThat(
-                        bundler.useSingleSenderThread())
-                .isFalse());
+        assertThat(transport.getBundler())
+                .isInstanceOfSatisfying(
+                        PerDestinationBundler.class,
+                        bundler -> assertThat(bundler.useSingleSenderThread()).isFalse());
     }
 
     @Test
@@ -121,8 +129,10 @@ class NodeChannelTest {
         for (int i = 0; i < 20_000; i++) {
             one.send(2, i % 100 == 0 ? "x".repeat(50_000) : "heartbeat");
         }
-        Awaitility.await().atMost(LONG).untilAsserted(() -> assertThat(one.channel.queuedBytes(2))
-                .isBetween((long) NodeChannel.WINDOW_BYTES, NodeChannel.WINDOW_BYTES + 51_000L));
+        Awaitility.await()
+                .atMost(LONG)
+                .untilAsserted(() -> assertThat(one.channel.queuedBytes(2))
+                        .isBetween((long) NodeChannel.WINDOW_BYTES, NodeChannel.WINDOW_BYTES + 51_000L));
 
         Node again = new Node(2, CLUSTER, FreePorts.next(), List.of());
         acquaint();
@@ -200,6 +210,40 @@ class NodeChannelTest {
         nodes.get(0).channel.know(List.of(ports.get(1), ports.get(2)));
         nodes.get(1).channel.know(List.of(ports.get(2)));
         acquaint();
+    }
+
+    /** The peer has no protocol for views, like a node whose merge is delayed. */
+    @Test
+    void framesReachAKnownNodeOutsideTheView() throws Exception {
+        int port = FreePorts.next();
+        List<InetSocketAddress> peers = List.of(new InetSocketAddress("127.0.0.1", port));
+        List<Protocol> stack =
+                ChannelStack.protocols(new NodeChannel.Options(name, 2, "127.0.0.1", port, peers, List.of(), null));
+        List<FrameType> received = new CopyOnWriteArrayList<>();
+        try (JChannel peer = new JChannel(stack.get(0), stack.get(1), new UNICAST3())) {
+            peer.setReceiver(new Receiver() {
+                @Override
+                public void receive(Message message) {
+                    ByteBuffer frame = ByteBuffer.wrap(message.getArray(), message.getOffset(), message.getLength());
+                    received.add(FrameHeader.takeFrom(frame).type());
+                }
+            });
+            peer.connect(name);
+            int own = FreePorts.next();
+            Node one = new Node(1, CLUSTER, own, List.of(new InetSocketAddress("127.0.0.1", own)));
+            one.channel.know(peers);
+            ByteBuffer announcement = ByteBuffer.allocate(FrameHeader.BYTES);
+            new FrameHeader(FrameType.ANNOUNCEMENT, CLUSTER, 2).putTo(announcement);
+
+            Awaitility.await().atMost(LONG).until(() -> {
+                one.announcement();
+                peer.send(new BytesMessage(new IpAddress("127.0.0.1", own), announcement.array())
+                        .setFlag(Message.Flag.NO_RELIABILITY));
+                one.send(2, "vote");
+                return received.containsAll(List.of(FrameType.ANNOUNCEMENT, FrameType.RAFT));
+            });
+            assertThat(one.channel.reachable()).isEmpty();
+        }
     }
 
     @Test
