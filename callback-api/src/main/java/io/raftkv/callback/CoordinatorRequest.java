@@ -99,9 +99,18 @@ final class CoordinatorRequest extends ClientRequest {
     @Override
     protected void check(long nowNanos) {
         super.check(nowNanos);
-        int limitMs = dispatcher.attemptTimeoutMs();
-        if (isInFlight() && nowNanos - sentNanos >= TimeUnit.MILLISECONDS.toNanos(limitMs)) {
-            dropConnection("no reply within " + limitMs + " ms");
+        if (restOfAttemptMs(nowNanos) <= 0) {
+            dropIfSilent();
+        }
+    }
+
+    private int restOfAttemptMs(long nowNanos) {
+        return (int) Math.max(0, dispatcher.attemptTimeoutMs() - TimeUnit.NANOSECONDS.toMillis(nowNanos - sentNanos));
+    }
+
+    private void dropIfSilent() {
+        if (isInFlight()) {
+            dropConnection("no reply within " + dispatcher.attemptTimeoutMs() + " ms");
         }
     }
 
@@ -119,6 +128,9 @@ final class CoordinatorRequest extends ClientRequest {
     protected void ended(@Nullable RespValue reply) {
         if (reply != null) {
             dispatcher.connection().succeeded();
+        } else if (isInFlight()) {
+            // Otherwise a client whose deadlines are all shorter than an attempt would never leave a frozen node.
+            dispatcher.engine().after(restOfAttemptMs(dispatcher.engine().nowNanos()), this::dropIfSilent);
         }
         if (number != 0) {
             dispatcher.freeNumber(number);

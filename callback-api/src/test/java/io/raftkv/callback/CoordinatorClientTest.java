@@ -259,6 +259,17 @@ class CoordinatorClientTest {
     }
 
     @Test
+    void leavesANodeThatDoesNotAnswerRequestsWithShortDeadlines() {
+        client.close();
+        client = CoordinatorClient.open(cluster.config().withRequestTimeoutMs(1_000));
+        // Replies keep their order, so this connection stays silent.
+        cluster.script(FakeCluster.first("SLOTS", Fate.HOLD_REPLY));
+        CoordinatorClient hasty = client.withRequestTimeoutMs(100);
+        await().ignoreExceptionsInstanceOf(CoordinatorException.class)
+                .until(() -> hasty.slots("s").isEmpty());
+    }
+
+    @Test
     void theDeadlineHoldsOverAllRetries() {
         cluster.refuse(command -> "NOLEADER no majority (1 of 3)");
         CoordinatorClient hasty = client.withRequestTimeoutMs(500);
