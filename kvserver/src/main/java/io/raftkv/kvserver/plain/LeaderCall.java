@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.plain;
 
+import io.raftkv.kvserver.apply.KeptAnswer;
 import io.raftkv.kvserver.apply.Sharing;
 import io.raftkv.kvserver.apply.WriteStops;
 import io.raftkv.kvserver.cluster.PeerConnector;
@@ -20,6 +21,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Lets the leader of a shard do some work, and repeats the request while there is no leader. The work may be executed twice, because it only
@@ -37,8 +40,10 @@ abstract class LeaderCall extends RetriedCall {
     /** Longer than an election, and than the first pauses of a closed replica. After that, the shard needs an operator. */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(4);
 
-    /** How long a result is asked for again while this server has no heap for it. Its session keeps it meanwhile. */
-    private static final long SKIPPED_NANOS = TimeUnit.SECONDS.toNanos(30);
+    /** Each attempt to fetch a large result costs its whole size. */
+    private static final int FETCH_PAUSE_MS = 1_000;
+
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderCall.class);
 
     private final EventLoop loop;
     private final LeaderLink link;
@@ -51,8 +56,8 @@ abstract class LeaderCall extends RetriedCall {
     /** When the attempts began to be refused for a lack of heap or of files; empty if the last one had another result. */
     private OptionalLong lacksSinceNanos = OptionalLong.empty();
 
-    /** When this server first skipped the result. */
-    private OptionalLong skippedSinceNanos = OptionalLong.empty();
+    /** How often this server or the leader had no heap for the result of the write. */
+    private int skippedResults;
 
     /** @param work returns the work for each attempt */
     LeaderCall(LeaderLink link, EventLoop loop, Supplier<ShardWork> work, Reply reply) {
@@ -96,12 +101,6 @@ abstract class LeaderCall extends RetriedCall {
                 && work.get().isWrite();
     }
 
-    /** Returns whether the client of a reply has disconnected. */
-    private static boolean hasGone(Reply reply) {
-        MeasuredClient client = reply.connection().<@Nullable MeasuredClient>attachment();
-        return client != null && client.isClosed();
-    }
-
     private void send(ShardWork next) {
         if (next instanceof ShardWork.Wait && reply.connection().hasClientLeft()) {
             // A further attempt could take a new element, which would then be lost.
@@ -113,7 +112,7 @@ abstract class LeaderCall extends RetriedCall {
 
     @Override
     protected final @Nullable RaftException refusal(@Nullable Object result) {
-        if (result instanceof RespValue.Error error && canFetchAgain(error)) {
+        if (result instanceof RespValue.Error error && isSkippedResult(error) && fetchesAgain(error)) {
             return new RaftException.OutcomeUnknown(error.message());
         }
         boolean waitsForOthers = WriteStops.PAUSED.equals(result) || SessionToken.GROUP_FULL.equals(result);
@@ -132,12 +131,28 @@ abstract class LeaderCall extends RetriedCall {
         return timeoutMs >= TIMEOUT_MS && !isPaused && link.isHeldUp() ? TIMEOUT_MS : 0;
     }
 
-    private boolean canFetchAgain(RespValue error) {
-        if (ErrorCode.of(error) != ErrorCode.REPLYDROPPED || SessionToken.DROPPED.equals(error) || hasGone(reply)) {
+    private static boolean isSkippedResult(RespValue error) {
+        return KeptAnswer.NO_HEAP.equals(error)
+                || ErrorCode.of(error) == ErrorCode.REPLYDROPPED && !SessionToken.DROPPED.equals(error);
+    }
+
+    /** The result may be the only copy of a popped element. So a client gets it whenever there is heap, and each attempt lets its session keep it. */
+    private boolean fetchesAgain(RespValue.Error error) {
+        MeasuredClient client = reply.connection().<@Nullable MeasuredClient>attachment();
+        if (!work.get().isWrite() || client != null && client.isClosed()) {
             return false;
+        } else if (client != null && timeoutMs >= TIMEOUT_MS) {
+            restartTimeout();
         }
-        skippedSinceNanos = OptionalLong.of(skippedSinceNanos.orElse(loop.nowNanos()));
-        return loop.nowNanos() - skippedSinceNanos.getAsLong() < SKIPPED_NANOS;
+        if (++skippedResults == 2) {
+            LOG.warn("{} waits for the reply to a write: {}", reply.connection(), error.message());
+        }
+        return true;
+    }
+
+    @Override
+    protected final int leastPauseMs() {
+        return skippedResults > 1 ? FETCH_PAUSE_MS : 0;
     }
 
     /** Returns whether the client should get an error that names the remedy, before its own time-out hides it. */

@@ -2,6 +2,7 @@ package io.raftkv.kvserver.plain;
 
 import io.netty.channel.EventLoop;
 import io.raftkv.config.HostPort;
+import io.raftkv.kvserver.apply.KeptAnswer;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.pubsub.PlainCache;
 import io.raftkv.kvserver.shard.ShardGroup;
@@ -335,7 +336,7 @@ public final class LeaderLink implements LeaderConnection.Sender {
         if (code == ErrorCode.MOVED) {
             name(Moved.target(value, from));
         }
-        if (code == ErrorCode.UNKNOWN) {
+        if (code == ErrorCode.UNKNOWN && !KeptAnswer.NO_HEAP.equals(value)) {
             completion.failed(new RaftException.OutcomeUnknown(value.errorMessage()));
         } else {
             completion.succeeded(value);

@@ -16,6 +16,9 @@ public final class Claim {
     /** Longer than clients may hold memory without progress. Two servers that wait for each other's memory continue after this time. */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(15);
 
+    /** Work that goes on at the speed of the network ends within this time. */
+    private static final long URGENT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     /** Work up to this part of the capacity is small. It does not wait for the large work of its account, which may last long. */
     private static final int SMALL_PART = 128;
     /** Small work leaves at least this part of the capacity in the pool, and room for unfinished work to go on. */
@@ -38,6 +41,7 @@ public final class Claim {
 
     private final long sinceNanos;
     private final long heldBytes;
+    private volatile boolean isUrgent;
     /** What this work holds, and the work that waits for its end. These bytes do not come back meanwhile. */
     private volatile long stuckBytes;
 
@@ -54,6 +58,15 @@ public final class Claim {
 
     public long bytes() {
         return bytes;
+    }
+
+    /** Lets work that has had no effect yet give way to this claim, see {@link Ledger#hasUrgentClaim}. */
+    public void urge() {
+        isUrgent = true;
+    }
+
+    boolean isUrgentAt(long nowNanos) {
+        return isUrgent && nowNanos - sinceNanos >= URGENT_NANOS;
     }
 
     Account account() {

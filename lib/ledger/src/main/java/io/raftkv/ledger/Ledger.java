@@ -132,6 +132,11 @@ public final class Ledger {
         return wantedRoom;
     }
 
+    /** Returns whether an {@linkplain Claim#urge urged} claim has waited for so long that other work should be refused. */
+    public synchronized boolean hasUrgentClaim(long nowNanos) {
+        return claims.stream().anyMatch(claim -> claim.isUrgentAt(nowNanos));
+    }
+
     /** Returns the part of the pool that no {@link Claim} waits for. May be negative. */
     public long spareBytes() {
         return freeBytes() - wanted;

@@ -29,6 +29,12 @@ final class BulkReader {
         bytes = byteCount == 0 ? EMPTY : new byte[Math.min(byteCount, FIRST_PIECE_BYTES)];
     }
 
+    /** Drops an incomplete bulk, and returns how many of its bytes were consumed. */
+    int drop() {
+        bytes = EMPTY;
+        return filled;
+    }
+
     /** Returns the size of the allocated array. */
     int capacity() {
         return bytes.length;

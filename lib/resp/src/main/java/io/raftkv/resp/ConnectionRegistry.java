@@ -263,12 +263,21 @@ final class ConnectionRegistry implements OpenConnections {
         handler.everySecond();
     }
 
-    /** Closes connections that hold memory and make no progress, if other connections wait for memory, or unread messages use it up. */
+    /**
+     * Closes connections that hold memory and make no progress, if others wait for memory, or unread messages use it up. Large requests
+     * that are still arriving give way to an urgent claim, such as that for a popped element.
+     */
     private void relieve(OutputBudget budget, boolean ofSecondPort) {
-        if (budget.isAwaited() || budget.direct.messages.fillBudget()) {
+        boolean isUrgent = budget.account().ledger().hasUrgentClaim(System.nanoTime());
+        if (isUrgent || budget.isAwaited() || budget.direct.messages.fillBudget()) {
             open.keySet().stream()
                     .filter(connection -> connection.isAtSecondPort() == ofSecondPort)
-                    .forEach(connection -> connection.runOnLoop(() -> connection.closeIfStalled(STALL_NANOS)));
+                    .forEach(connection -> connection.runOnLoop(() -> {
+                        if (isUrgent) {
+                            connection.refuseIncompleteRequest();
+                        }
+                        connection.closeIfStalled(STALL_NANOS);
+                    }));
             budget.wake();
         }
     }

@@ -33,6 +33,13 @@ final class HeapClaim {
         return outcome;
     }
 
+    /** See {@link Claim#urge}. Has no effect unless the work waits. */
+    void urge() {
+        if (claim != null) {
+            claim.urge();
+        }
+    }
+
     void cancel() {
         if (claim != null) {
             claim.cancel();

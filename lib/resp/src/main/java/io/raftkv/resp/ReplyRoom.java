@@ -17,7 +17,7 @@ final class ReplyRoom implements ValueDecoder.Room {
 
     /** The bytes, and what the receiver decodes from them. */
     private static final int COPIES = 2;
-    /** A refused reply is lost, and a worker must be able to empty the queue of a full server. So this part of the collector's room counts as free. */
+    /** A worker must be able to empty the queue of a full server. So this part of the collector's room counts as free. */
     private static final int COLLECTOR_PART = 4;
 
     private final Account account;
@@ -48,6 +48,7 @@ final class ReplyRoom implements ValueDecoder.Room {
                 account.add(bytes);
             } else {
                 outcome = claim.take(bytes, heldBytes);
+                claim.urge();
             }
         }
         heldBytes += outcome == Claim.Outcome.GRANTED ? bytes : 0;

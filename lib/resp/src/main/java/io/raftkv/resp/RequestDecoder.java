@@ -172,6 +172,22 @@ final class RequestDecoder {
         return null;
     }
 
+    /** Lets an incomplete request end as {@link #NO_MEMORY}, if it holds much heap. Returns whether it did. */
+    boolean skipLargeRequest() {
+        if (arguments == NO_ARGUMENTS || admittedHeap <= SMALL_HEAP_BYTES) {
+            return false;
+        }
+        State before = state;
+        refusedHeap = admittedHeap;
+        skipArgument();
+        if (before == State.ARGUMENT_BYTES) {
+            skip -= bulk.drop();
+        } else if (before == State.ARGUMENT_LENGTH) {
+            state = before;
+        }
+        return true;
+    }
+
     /** Returns whether the request waits for memory. */
     boolean isWaiting() {
         return state == State.WAITING_FOR_MEMORY;

@@ -298,6 +298,14 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
                         && connection.memory().mayKeepInput());
     }
 
+    /** Frees the memory of a large request that is still arriving. Its rest is skipped, and its client gets an error. */
+    void refuseIncompleteRequest() {
+        if (connection.takesCommands() && decoder.skipLargeRequest()) {
+            connection.memory().dropRequest();
+            progressed();
+        }
+    }
+
     /** Replies to a request that the decoder has skipped. */
     private void refuse(boolean isTooLarge) {
         connection.memory().dropRequest();

@@ -308,6 +308,14 @@ final class ServerConnection implements RespConnection {
         }
     }
 
+    /** See {@link RequestHandler#refuseIncompleteRequest}. */
+    void refuseIncompleteRequest() {
+        RequestHandler requests = channel.pipeline().get(RequestHandler.class);
+        if (requests != null) {
+            requests.refuseIncompleteRequest();
+        }
+    }
+
     /** See {@link SlowReaders}. */
     void closeAsSlowest() {
         if (channel.isOpen()) {

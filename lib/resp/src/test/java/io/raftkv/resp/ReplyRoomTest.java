@@ -56,6 +56,8 @@ class ReplyRoomTest {
         receive(LARGE);
         assertThat(reply).isNotDone();
         assertThat(channel.config().isAutoRead()).isFalse();
+        assertThat(ledger.hasUrgentClaim(System.nanoTime() + TimeUnit.SECONDS.toNanos(1)))
+                .isTrue();
 
         other.release(other.usedBytes());
         channel.advanceTimeBy(Claim.POLL_NANOS, TimeUnit.NANOSECONDS);

@@ -67,6 +67,27 @@ class RequestDecoderTest {
     }
 
     @Test
+    void aLargeRequestCanBeSkippedAtAnyByteOfItsRest() {
+        String head = "*4\r\n$3\r\nset\r\n$300000\r\n" + "x".repeat(299_990);
+        String rest = "x".repeat(10) + "\r\n$2\r\nex\r\n$1\r\n5\r\n";
+        for (int cut = 0; cut < rest.length(); cut++) {
+            RequestDecoder decoder = new RequestDecoder(RespLimits.DEFAULT, bytes -> true);
+            ByteBuf in = Unpooled.buffer().writeBytes(bytes(head + rest.substring(0, cut)));
+            assertThat(decoder.next(in)).isNull();
+
+            assertThat(decoder.skipLargeRequest()).isTrue();
+
+            assertThat(decoder.skipLargeRequest()).isFalse();
+            in.writeBytes(bytes(rest.substring(cut) + "*1\r\n$4\r\npi"));
+            assertThat(decoder.next(in)).isSameAs(RequestDecoder.NO_MEMORY);
+            assertThat(words(decoder.refusedHead())).containsExactly("set");
+            assertThat(decoder.next(in)).isNull();
+            assertThat(decoder.skipLargeRequest()).as("a small request").isFalse();
+            assertThat(words(decoder.next(in.writeBytes(bytes("ng\r\n"))))).containsExactly("ping");
+        }
+    }
+
+    @Test
     void readsRequestsCutAtEveryByte() {
         String wire = "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$7\r\na\r\nb\0\377c\r\n" // A value with CRLF, zero and 255.
                 + "PING\r\n" + "*1\r\n$4\r\nPING\r\n" + "*2\r\n$3\r\nGET\r\n$0\r\n\r\n" + "  get \"a b\"  'c'\n";

@@ -147,6 +147,19 @@ class StuckClientsTest {
     }
 
     @Test
+    void anIncompleteRequestGivesUpItsMemoryAndKeepsItsConnection() {
+        Client slow = new Client(LARGE_HEAD + LARGE_REST.substring(0, 100));
+
+        slow.connection.refuseIncompleteRequest();
+
+        assertThat(budget.held()).isZero();
+        assertThat(budget.account().usedBytes()).isLessThan(LARGE_BYTES);
+        slow.send(LARGE_REST.substring(100) + "ping\r\n");
+        assertThat(slow.readAll()).startsWith("-OOM there is no memory").endsWith("+OK\r\n");
+        assertThat(executed).containsExactly("ping");
+    }
+
+    @Test
     void tooManyUnreadResultsDisconnectTheClientThatHasWaitedLongest() {
         byte[] result = new byte[(int) (ledger.heapBytes() / 8)];
         OutputBudget ofSecondPort = budget.forFurtherPort(ledger, "second");

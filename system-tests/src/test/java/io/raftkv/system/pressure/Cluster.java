@@ -90,7 +90,17 @@ final class Cluster implements AutoCloseable {
     }
 
     void startServer(int port) {
-        int heapMb = port == group.get(2) ? setup.lastHeapMb() : setup.heapMb();
+        startServer(port, port == group.get(2) ? setup.lastHeapMb() : setup.heapMb());
+    }
+
+    /** Starts the server of group 2 with a heap of its own, and returns its port. It has no shard. */
+    int startGuest(int heapMb) {
+        startServer(guest, heapMb);
+        awaitPing(guest);
+        return guest;
+    }
+
+    private void startServer(int port, int heapMb) {
         String command = setup.areNodes() && group.contains(port)
                 ? "node --insecure --loglevel verbose --peers %s --shards %d --databases %s --address %s --port %d"
                         .formatted(addresses(group), setup.shards(), setup.databases(), address(port), plainPort(port))
@@ -253,11 +263,12 @@ final class Cluster implements AutoCloseable {
     void endArchiver() throws IOException {
         Path archive = folder.resolve("archive");
         Path saved = folder.resolve("moment");
-        Processes.patiently().untilAsserted(() -> assertThat(
-                        Run.with("", "restore", "--at", "now", "--save", saved.toString(), archive.toString())
-                                .err())
-                .as("the archiver has said: %s", Files.readString(folder.resolve("archiver.log")))
-                .doesNotContain("no archive covers"));
+        Processes.patiently()
+                .untilAsserted(() -> assertThat(
+                                Run.with("", "restore", "--at", "now", "--save", saved.toString(), archive.toString())
+                                        .err())
+                        .as("the archiver has said: %s", Files.readString(folder.resolve("archiver.log")))
+                        .doesNotContain("no archive covers"));
         end(archiver);
         succeeded(Run.with("", "backup", "verify", saved.toString()));
         require("ctl", "feed", "forget", "archive:" + archive);

@@ -184,6 +184,10 @@ final class Connection implements AutoCloseable {
         return line.toString();
     }
 
+    boolean hasInput() throws IOException {
+        return in.available() > 0;
+    }
+
     boolean isClosed() {
         return socket.isClosed();
     }

@@ -9,6 +9,8 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -203,6 +205,65 @@ class LargeResultsIT {
     }
 
     @Test
+    void anIncompleteRequestGivesWayToPoppedElements(@TempDir Path folder) throws Exception {
+        try (Cluster cluster =
+                new Cluster(new Setup(256, 256, "memory", "noeviction", 1, "spread", 2, "", false), folder)) {
+            cluster.start();
+            Place queue = new Place(follower(cluster), 0, "");
+            push(cluster, queue, "jobs", 80);
+            push(cluster, queue, "rest", 640);
+            try (Connection uploader = queue.connect();
+                    Connection worker = queue.connect()) {
+                uploader.sendPart("upload", JOB_BYTES, new byte[0]);
+                await("the heap of the upload").until(() -> accountBytes(queue.server(), "plain_clients") > JOB_BYTES);
+
+                assertThat(worker.require("LPOP", "jobs", 80).asList().size()).isEqualTo(80);
+
+                uploader.write("x".repeat(JOB_BYTES) + "\r\n");
+                uploader.flush();
+                assertThat(uploader.read().errorMessage()).startsWith("OOM there is no memory for the request");
+                assertThat(uploader.require("EXISTS", "upload").asLong()).isZero();
+            }
+            cluster.assertNeverOutOfMemory();
+        }
+    }
+
+    /** Open transactions take the heap that the result needs at the server of the worker. */
+    @Test
+    void aPopWaitsForHeapBeyondTheTimeOutOfItsServer(@TempDir Path folder) throws Exception {
+        int jobs = 180;
+        try (Cluster cluster =
+                new Cluster(new Setup(512, 512, "memory", "noeviction", 1, "spread", 2, "", false), folder)) {
+            cluster.start();
+            Place large = new Place(cluster.group().getFirst(), 0, "");
+            Place small = new Place(cluster.startGuest(128), 0, "");
+            List<Connection> holders = new ArrayList<>();
+            try (Connection worker = small.connect()) {
+                push(cluster, large, "jobs", jobs);
+                while (accountBytes(small.server(), "transactions") < 40_000_000) {
+                    Connection holder = small.connect();
+                    holders.add(holder);
+                    holder.require("MULTI");
+                    holder.require("SET", "key", Writers.value(1_000_000));
+                }
+
+                worker.send("LPOP", "jobs", jobs).flush();
+                await("the pop").until(() -> cluster.run(large, "LLEN", "jobs").asLong() == 0);
+                await("a worker without a reply")
+                        .during(Duration.ofSeconds(65))
+                        .atMost(Duration.ofSeconds(70))
+                        .until(() -> !worker.hasInput());
+                holders.forEach(Connection::close);
+
+                assertThat(worker.read().asList().size()).isEqualTo(jobs);
+            } finally {
+                holders.forEach(Connection::close);
+            }
+            cluster.assertNeverOutOfMemory();
+        }
+    }
+
+    @Test
     void aPopThatWaitsForRoomIsDroppedWithAllLaterWritesIfItsClientLeaves(@TempDir Path folder) throws Exception {
         try (Cluster cluster =
                 new Cluster(new Setup(256, 256, "memory", "noeviction", 1, "spread", 2, "", false), folder)) {
@@ -266,6 +327,27 @@ class LargeResultsIT {
         }
     }
 
+    private static void push(Cluster cluster, Place place, String key, int parts) {
+        for (int i = 0; i < parts; i++) {
+            cluster.run(place, "RPUSH", key, Writers.value(PART_BYTES));
+        }
+    }
+
+    private static int follower(Cluster cluster) throws IOException {
+        for (int server : cluster.group()) {
+            try (Connection connection = new Connection(server)) {
+                if (connection.call("GET", "key").isError()) {
+                    return server;
+                }
+            }
+        }
+        throw new AssertionError("no server redirects");
+    }
+
+    private static long accountBytes(int server, String account) throws IOException {
+        return Long.parseLong(Cluster.info(server, "memory").get("mem_account_" + account));
+    }
+
     private void takeJob(Place place) throws IOException {
         try (Connection worker = place.connect()) {
             RespValue job = await("a job")
@@ -304,6 +386,6 @@ class LargeResultsIT {
     }
 
     private static long dataBytes(int server) throws IOException {
-        return Long.parseLong(Cluster.info(server, "memory").get("mem_account_data"));
+        return accountBytes(server, "data");
     }
 }

@@ -62,6 +62,11 @@ public abstract class RetriedCall implements Completion {
         return 0;
     }
 
+    /** Returns the shortest pause after the last {@link #refusal}, in milliseconds. */
+    protected int leastPauseMs() {
+        return 0;
+    }
+
     /** Called once if the call has succeeded. */
     protected abstract void ended(@Nullable Object result);
 
@@ -153,7 +158,7 @@ public abstract class RetriedCall implements Completion {
             ended(result);
         } else {
             mayBeDone |= refusal instanceof RaftException.OutcomeUnknown;
-            pause(0);
+            pause(TimeUnit.MILLISECONDS.toNanos(leastPauseMs()));
         }
     }
 
