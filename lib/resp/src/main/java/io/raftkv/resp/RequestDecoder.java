@@ -174,7 +174,7 @@ final class RequestDecoder {
 
     /** Lets an incomplete request end as {@link #NO_MEMORY}, if it holds much heap. Returns whether it did. */
     boolean skipLargeRequest() {
-        if (arguments == NO_ARGUMENTS || admittedHeap <= SMALL_HEAP_BYTES) {
+        if (arguments.length == 0 || admittedHeap <= SMALL_HEAP_BYTES) {
             return false;
         }
         State before = state;
