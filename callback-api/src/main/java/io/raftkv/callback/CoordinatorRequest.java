@@ -79,6 +79,14 @@ final class CoordinatorRequest extends ClientRequest {
         lastCode = error.code();
     }
 
+    /** A node waits for a leader for longer than many deadlines. */
+    @Override
+    protected void refusedLate(RespValue.Error error) {
+        if (error.code().equals(CoordinatorException.NO_LEADER) || error.code().equals(CoordinatorException.TIMEOUT)) {
+            dropConnection(error.message());
+        }
+    }
+
     @Override
     protected void connectionLost(HostPort to) {
         lastCode = CoordinatorException.TIMEOUT;

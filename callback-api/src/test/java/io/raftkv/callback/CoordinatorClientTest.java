@@ -241,6 +241,18 @@ class CoordinatorClientTest {
     }
 
     @Test
+    void leavesANodeThatReportsNoLeaderAfterTheDeadline() {
+        assertThat(client.slots("s")).isEmpty();
+        cluster.script(command -> Fate.HOLD_REPLY);
+        cluster.refuse(command -> "NOLEADER no majority (1 of 3)");
+        failure(() -> client.withRequestTimeoutMs(100).slots("s"));
+
+        await().until(cluster::releaseReply);
+
+        await().until(() -> cluster.connections() == 0);
+    }
+
+    @Test
     void waitsWhileTheNodeIsBusy() {
         List<String> left = new ArrayList<>(List.of("BUSY later", "BUSY later"));
         cluster.refuse(command -> left.isEmpty() ? null : left.remove(0));

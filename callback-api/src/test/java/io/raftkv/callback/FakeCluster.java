@@ -229,6 +229,10 @@ final class FakeCluster implements AutoCloseable {
         return oldest != null;
     }
 
+    synchronized int connections() {
+        return connections.size();
+    }
+
     synchronized int pings(long session) {
         return sessions.get(session).pings;
     }
@@ -290,7 +294,7 @@ final class FakeCluster implements AutoCloseable {
         }
         RespValue replacement = replacements.apply(name);
         if (replacement != null) {
-            reply.send(replacement);
+            answer(fate, reply, replacement);
             return;
         }
         String id = args.get(1 % args.size()) + "/" + args.get(2 % args.size());
@@ -303,13 +307,17 @@ final class FakeCluster implements AutoCloseable {
             lose(connection, reply);
             return;
         }
-        if (fate == Fate.HOLD_REPLY) {
-            held.add(() -> reply.send(result));
-            return;
-        }
-        reply.send(result);
-        if (name.equals("SESSION.RESUME") && !result.isError()) {
+        answer(fate, reply, result);
+        if (fate != Fate.HOLD_REPLY && name.equals("SESSION.RESUME") && !result.isError()) {
             missed(Long.parseLong(words.get(2)), Long.parseLong(words.get(3)));
+        }
+    }
+
+    private void answer(Fate fate, Reply reply, RespValue value) {
+        if (fate == Fate.HOLD_REPLY) {
+            held.add(() -> reply.send(value));
+        } else {
+            reply.send(value);
         }
     }
 

@@ -115,6 +115,9 @@ public abstract class ClientRequest implements Runnable {
     private void replied(HostPort from, @Nullable RespValue reply, @Nullable Throwable failure) {
         inFlight = false;
         if (result.isDone()) {
+            if (reply instanceof RespValue.Error error) {
+                refusedLate(error);
+            }
             return;
         }
         if (reply instanceof RespValue.Error error) {
@@ -134,6 +137,9 @@ public abstract class ClientRequest implements Runnable {
             }
         }
     }
+
+    /** Handles an error reply that has arrived after the end of this request. It may still say something about its server. */
+    protected void refusedLate(RespValue.Error error) {}
 
     /** Handles a reply that is no error. */
     protected void received(RespValue reply) {
