@@ -87,6 +87,10 @@ public final class BootHandshake implements Transport, Transport.Receiver {
         boolean isStoring;
         final ArrayDeque<ByteBuffer> delayed = new ArrayDeque<>();
 
+        /** The last HELLO that arrived during the storing. The peer repeats it only when it has something to send. */
+        @Nullable
+        BootMessage delayedHello;
+
         Peer(long nowNanos) {
             nextHelloNanos = nowNanos;
             nextRejectNanos = nowNanos;
@@ -335,6 +339,7 @@ public final class BootHandshake implements Transport, Transport.Receiver {
             greet(server);
         }
         if (peer.isStoring) {
+            peer.delayedHello = hello;
             return;
         }
         Seen seen = peer.seen;
@@ -365,6 +370,11 @@ public final class BootHandshake implements Transport, Transport.Receiver {
                 if (peer.accepts(FrameCodec.tag(frame))) {
                     receiver().received(server, frame);
                 }
+            }
+            BootMessage hello = peer.delayedHello;
+            if (hello != null) {
+                peer.delayedHello = null;
+                onHello(server, peer, hello);
             }
         });
     }

@@ -21,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -68,6 +69,7 @@ class BootHandshakeTest {
         final List<String> losses = new ArrayList<>();
         final List<Throwable> failures = new ArrayList<>();
         boolean isDataLossKnown;
+        Executor diskThread = Runnable::run;
 
         Server(long id, SimDisk disk) throws IOException {
             this.id = id;
@@ -78,7 +80,7 @@ class BootHandshakeTest {
                     this,
                     loop,
                     BootHistory.read(disk).orElse(BootHistory.empty(random.nextLong() | 1)),
-                    new BootHistoryWriter(disk, Runnable::run, loop, failures::add),
+                    new BootHistoryWriter(disk, write -> diskThread.execute(write), loop, failures::add),
                     random.split(),
                     RaftMetrics.NONE,
                     this,
@@ -244,6 +246,25 @@ class BootHandshakeTest {
         assertThat(restored(first, image, 2).losses).hasSize(1);
     }
 
+    /** Two followers send each other nothing that would repeat a HELLO. */
+    @Test
+    void aPeerWithASlowDiskStoresTheLastEpoch() throws IOException {
+        Server second = boot(2, new SimDisk(2));
+        Server first = boot(1, new SimDisk(1), 2);
+        Deque<Runnable> writes = new ArrayDeque<>();
+        second.diskThread = writes::add;
+        for (int epochs = 0; epochs < 3; epochs++) {
+            first.handshake.startEpoch();
+            deliver();
+        }
+        while (!writes.isEmpty()) {
+            writes.poll().run();
+            deliver();
+        }
+        assertThat(second.history().peers().get(1L).epoch())
+                .isEqualTo(first.history().current());
+    }
+
     /** The peer is an older copy as well. It saw the server in an epoch from which the server has recovered already. */
     @Test
     void aPeerWithAnOlderEpochCausesNoSecondRecovery() throws IOException {
@@ -270,9 +291,11 @@ class BootHandshakeTest {
         boot(2, new SimDisk(2));
         boot(1, new SimDisk(1), 2);
         Server another = boot(1, new SimDisk(3), 2);
-        assertThat(another.failures).isNotEmpty().allSatisfy(failure -> assertThat(failure)
-                .isInstanceOf(LogException.class)
-                .hasMessageContaining("another data folder"));
+        assertThat(another.failures)
+                .isNotEmpty()
+                .allSatisfy(failure -> assertThat(failure)
+                        .isInstanceOf(LogException.class)
+                        .hasMessageContaining("another data folder"));
         assertThat(another.losses).isEmpty();
         assertThat(another.handshake.isAcceptedBy(2)).isFalse();
 
