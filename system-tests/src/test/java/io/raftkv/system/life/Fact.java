@@ -6,6 +6,7 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import redis.clients.jedis.exceptions.JedisConnectionException;
 
 /** Something that a client can observe at Redis and at a node. */
 sealed interface Fact {
@@ -108,6 +109,11 @@ sealed interface Fact {
                                         .filter(probe -> client.accepts((Object[]) probe.split(" ")))
                                         .toList());
                     }
+                }
+            } catch (JedisConnectionException e) {
+                // A node ends the connections of a user when it learns of the deletion.
+                if (admin.list("ACL", "USERS").contains(name)) {
+                    throw e;
                 }
             }
             // A user that is off may be switched on later.
