@@ -108,6 +108,7 @@ final class CoordinatorNode implements NodeChannel.Listener, AutoCloseable {
                 peers,
                 (node, frame) -> channel.send(node, FrameType.LEADER_REQUEST, frame),
                 ledger);
+        redirectClients(); // The port for clients opens before the channel has connected.
     }
 
     ClientService service() {
@@ -201,13 +202,12 @@ final class CoordinatorNode implements NodeChannel.Listener, AutoCloseable {
         });
     }
 
-    /** Sends clients to the existing cluster with this name, if this node does not belong to it. */
+    /** Sends clients to other nodes, unless this one belongs to a cluster or may found one. */
     private void redirectClients() {
         missingFounders = bootstrap.missingFounders();
         if (bootstrap.cluster() == null) {
-            MemberList members = bootstrap.members();
-            service.updateNodes(members.addressList());
-            service.reject(members.nodes().isEmpty() ? null : bootstrap.waitingFor());
+            service.updateNodes(bootstrap.members().addressList());
+            service.reject(bootstrap.isFounding() ? null : bootstrap.waitingFor());
         }
     }
 
@@ -419,7 +419,7 @@ final class CoordinatorNode implements NodeChannel.Listener, AutoCloseable {
     }
 
     private void stopServing(MemberList others) {
-        service.stopServing("this node was removed from the coordinator's cluster; ask " + others.addresses());
+        service.reject("this node was removed from the coordinator's cluster; ask " + others.addresses());
     }
 
     /** Describes the cluster from the data of this node. */

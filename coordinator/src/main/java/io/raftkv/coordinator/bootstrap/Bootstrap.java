@@ -221,6 +221,11 @@ public final class Bootstrap {
         return announcement().stage() != before;
     }
 
+    /** Returns whether this node takes part in a founding, and knows of no cluster that exists. */
+    public boolean isFounding() {
+        return members().nodes().isEmpty() && (promised != null || foundingSize() > 0);
+    }
+
     private int foundingSize() {
         return hasSeenCluster ? 0 : settings.clusterSize();
     }
@@ -415,7 +420,7 @@ public final class Bootstrap {
             return "the promise of " + addresses(missing) + " to found cluster " + list.publicId();
         }
         if (foundingSize() == 0) {
-            return "a member of its cluster";
+            return "this node is no member of the coordinator, and has not found one yet";
         }
         int present = 1 + received.size();
         return present > settings.clusterSize()

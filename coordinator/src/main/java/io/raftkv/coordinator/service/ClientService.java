@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Serves the clients of one node, from its start until it is closed, and carries out the duties of the leader while the node
- * leads. Until the node belongs to a cluster, requests wait.
+ * leads. While the node founds a cluster, requests wait.
  *
  * <p>Threads: the loop of the Raft group, except where said otherwise.
  */
@@ -210,7 +210,7 @@ public final class ClientService implements AutoCloseable {
         public void failed(GroupFailure why) {
             ClientService.this.leaderChanged(null, 0, false);
             LOG.error("this node serves no clients until it is restarted: {}", why);
-            stopServing("this coordinator failed, ask another one: " + why);
+            reject("this coordinator failed, ask another one: " + why);
         }
     }
 
@@ -295,15 +295,12 @@ public final class ClientService implements AutoCloseable {
         nodeList.update(addresses);
     }
 
-    /** Rejects requests with the error {@code NOLEADER} and this text; null ends that. */
+    /** Rejects new and pending requests with the error {@code NOLEADER} and this text; null ends that. */
     public void reject(@Nullable String why) {
         rejection = why;
-    }
-
-    /** Rejects all requests as {@link #reject}, and ends the pending ones. */
-    public void stopServing(String why) {
-        reject(why);
-        requests.endAll(why);
+        if (why != null) {
+            requests.endAll(why);
+        }
     }
 
     /** Returns why this node rejects requests; null if it serves them. Threads: any. */

@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A node that cannot apply an entry of its log. */
+/** A node that cannot apply an entry of its log, or has no log. */
 class FailedGroupTest {
     private final ManualLoop loop = new ManualLoop();
     private final CoordinatorState state = new CoordinatorState(4, CoordinatorState.Observer.NONE);
@@ -23,6 +23,19 @@ class FailedGroupTest {
             listeners.add(listener);
         }
     };
+
+    @Test
+    void aRejectionAlsoEndsTheRequestsThatWait() {
+        ClientService service =
+                new ClientService(loop, 1, 77, FakePeers.NONE, (node, frame) -> {}, new Ledger(1 << 30));
+        List<RespValue> replies = new ArrayList<>();
+        service.requests.read(CoordinatorState::servers, replies::add);
+        assertThat(replies).isEmpty();
+
+        service.reject("ask the members");
+
+        assertThat(replies).containsExactly(RespValue.error("NOLEADER ask the members"));
+    }
 
     @Test
     void continuesToRunAndRedirectsItsClients() {
@@ -40,7 +53,8 @@ class FailedGroupTest {
 
         assertThat(service.leads()).isFalse();
         assertThat(service.rejection()).contains("ask another one: command 0 of entry 812", "made by a newer release");
-        assertThat(replies).singleElement().satisfies(reply -> assertThat(reply.toString())
-                .contains("NOLEADER", "ask another one"));
+        assertThat(replies)
+                .singleElement()
+                .satisfies(reply -> assertThat(reply.toString()).contains("NOLEADER", "ask another one"));
     }
 }

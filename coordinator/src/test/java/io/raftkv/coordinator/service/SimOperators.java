@@ -98,8 +98,7 @@ final class SimOperators implements Embedder<SessionMachine> {
         CoordinatorState state = stateOf.apply(machine);
         SimNode opened = new SimNode(group, state);
         nodes.computeIfAbsent(group.id(), id -> new HashMap<>()).put(opened.self.id(), opened);
-        opened.service.open(
-                group, state, machine, Runnable::run, () -> opened.service.stopServing("this node was removed"));
+        opened.service.open(group, state, machine, Runnable::run, () -> opened.service.reject("this node was removed"));
         return opened;
     }
 
