@@ -65,7 +65,7 @@ final class CoordinatorRequest extends ClientRequest {
                 outcomeUnknown(error.code(), reason);
             }
             case CoordinatorException.NO_LEADER -> {
-                // The node has waited 5 s for a leader. Another node may be on the right side of a partition.
+                // Another node may be a member, or on the right side of a partition.
                 dropConnection(error.message());
                 retryLater(reason);
             }
