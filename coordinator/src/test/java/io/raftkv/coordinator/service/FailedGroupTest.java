@@ -23,11 +23,11 @@ class FailedGroupTest {
             listeners.add(listener);
         }
     };
+    private final ClientService service =
+            new ClientService(loop, 1, 77, FakePeers.NONE, (node, frame) -> {}, new Ledger(1 << 30));
 
     @Test
     void aRejectionAlsoEndsTheRequestsThatWait() {
-        ClientService service =
-                new ClientService(loop, 1, 77, FakePeers.NONE, (node, frame) -> {}, new Ledger(1 << 30));
         List<RespValue> replies = new ArrayList<>();
         service.requests.read(CoordinatorState::servers, replies::add);
         assertThat(replies).isEmpty();
@@ -39,8 +39,6 @@ class FailedGroupTest {
 
     @Test
     void continuesToRunAndRedirectsItsClients() {
-        ClientService service =
-                new ClientService(loop, 1, 77, FakePeers.NONE, (node, frame) -> {}, new Ledger(1 << 30));
         service.open(group, state, group.machine, Runnable::run, () -> {});
         listeners.get(0).leaderChanged(group.self(), 1, true);
         assertThat(service.leads()).isTrue();
