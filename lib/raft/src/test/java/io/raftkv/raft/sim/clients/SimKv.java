@@ -111,8 +111,7 @@ final class SimKv implements StateMachine {
 
     @Override
     public void clear() {
-        state = new TreeMap<>();
-        contentHash = 0;
+        replace(new TreeMap<>(), 0);
     }
 
     @Override
