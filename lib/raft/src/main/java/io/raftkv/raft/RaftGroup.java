@@ -317,8 +317,8 @@ public interface RaftGroup {
     }
 
     /**
-     * Sets the listener of this replica and replaces an earlier one. The listener first receives the present leader. An
-     * exception from the listener is logged and has no other effect.
+     * Sets the listener of this replica and replaces an earlier one. The listener first receives the present leader or the
+     * failure, and then a removal that has occurred. An exception from the listener is logged and has no other effect.
      */
     void setListener(GroupListener listener);
 

@@ -17,7 +17,6 @@ final class FailedReplica {
     private final RaftCore core;
     private final LoopScheduler scheduler;
     private final LeaderNotifier notifier;
-    private long notifiedIndex = -1;
 
     FailedReplica(Replica replica, LoopScheduler scheduler, LeaderNotifier notifier) {
         this.replica = replica;
@@ -46,10 +45,7 @@ final class FailedReplica {
     void receive(ReplicaId from, Message message) {
         if (message instanceof Message.Removed removed && core.isRemovedBy(removed)) {
             send(from, new Message.RemovedResponse(core.term(), removed.configurationIndex()));
-            if (removed.configurationIndex() > notifiedIndex) {
-                notifiedIndex = removed.configurationIndex();
-                notifier.removed(notifiedIndex);
-            }
+            notifier.removed(removed.configurationIndex());
         }
     }
 

@@ -149,6 +149,9 @@ final class GroupHandle implements RaftGroup {
             } else if (!replica.isClosed()) {
                 parts.leader.update(parts.applier.index());
             }
+            if (failure != null || !replica.isClosed()) { // The listener may have closed the replica.
+                parts.leader.reportRemoval();
+            }
         });
     }
 

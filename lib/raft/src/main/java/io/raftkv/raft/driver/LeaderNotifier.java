@@ -23,6 +23,8 @@ final class LeaderNotifier {
 
     private long notifiedTerm = -1;
     private boolean notifiedReady;
+    /** The last configuration that is known to exclude this replica; -1 if there is none. */
+    private long removedIndex = -1;
 
     LeaderNotifier(RaftCore core) {
         this.core = core;
@@ -62,11 +64,19 @@ final class LeaderNotifier {
         }
     }
 
-    /** The group has removed this replica. */
+    /** The group has removed this replica. A repeated notice has no effect. */
     void removed(long index) {
+        if (index > removedIndex) {
+            removedIndex = index;
+            reportRemoval();
+        }
+    }
+
+    /** Notifies the listener if this replica was removed. The members stop their notices once one is acknowledged. */
+    void reportRemoval() {
         GroupListener current = listener;
-        if (current != null) {
-            UserCode.call(current, () -> current.removed(index));
+        if (current != null && removedIndex >= 0) {
+            UserCode.call(current, () -> current.removed(removedIndex));
         }
     }
 

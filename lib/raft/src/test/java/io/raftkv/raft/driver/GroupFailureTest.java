@@ -248,8 +248,9 @@ class GroupFailureTest {
         }
         nodes.until("one server leads both", () -> server.leads(SICK) && server.leads(SOUND));
         nodes.append(servers, SICK, "!");
-        nodes.until("all groups hibernate", () -> servers.stream()
-                .allMatch(one -> one.node.status().hibernatingGroups() == 2));
+        nodes.until(
+                "all groups hibernate",
+                () -> servers.stream().allMatch(one -> one.node.status().hibernatingGroups() == 2));
         server.group(SICK).takeSnapshot(new Outcome());
         nodes.until("the leader stops", () -> server.group(SICK).status().failure() != null);
         nodes.until("another one leads", () -> servers.stream().anyMatch(one -> one.leads(SICK)));
@@ -268,16 +269,7 @@ class GroupFailureTest {
         nodes.until("it is applied", () -> server.group(SICK).status().lastApplied() > 2);
         server.group(SICK).takeSnapshot(new Outcome());
         nodes.until("the replica stops", () -> server.group(SICK).status().failure() != null);
-        List<Long> reported = new ArrayList<>();
-        server.group(SICK).setListener(new RaftGroup.GroupListener() {
-            @Override
-            public void leaderChanged(ReplicaId newLeader, long term, boolean ready) {}
-
-            @Override
-            public void removed(long configurationIndex) {
-                reported.add(configurationIndex);
-            }
-        });
+        List<Long> reported = removalsOf(server.group(SICK));
         // No member knows the replica, so none reports the removal by itself.
         server.node.closeGroup(SOUND);
         boolean[] asked = {false};
@@ -295,6 +287,8 @@ class GroupFailureTest {
         nodes.until("it knows of its removal", () -> !reported.isEmpty());
         nodes.advance(5_000);
         assertThat(reported).hasSize(1);
+        List<Long> ofLaterListener = removalsOf(server.group(SICK));
+        nodes.until("a later listener knows of it", () -> ofLaterListener.equals(reported));
         nodes.until(
                 "the removal is acknowledged, so the group hibernates",
                 () -> leader(SICK).status().role() == GroupStatus.Role.LEADER
@@ -302,5 +296,37 @@ class GroupFailureTest {
                                 .anyMatch(one ->
                                         one.leads(SICK) && one.node.status().hibernatingGroups() > 0));
         assertThat(nodes.failures).isEmpty();
+    }
+
+    /** The notice can arrive between the opening of a replica and the setting of its listener. */
+    @Test
+    void aLateListenerReceivesTheRemoval() {
+        Node server =
+                servers.stream().filter(one -> !one.leads(SOUND)).findFirst().orElseThrow();
+        SortedSet<ReplicaId> others = ManualNodes.members(1, 2, 3);
+        others.remove(new ReplicaId(server.id, 1));
+        Outcome changed = new Outcome();
+        leader(SOUND).changeMembers(others, 1, changed);
+        nodes.until("the group goes on without it", () -> changed.done);
+        nodes.advance(5_000);
+
+        List<Long> reported = removalsOf(server.group(SOUND));
+        nodes.advance(5_000);
+
+        assertThat(reported).containsExactly(leader(SOUND).status().configurationIndex());
+    }
+
+    private static List<Long> removalsOf(RaftGroup group) {
+        List<Long> reported = new ArrayList<>();
+        group.setListener(new RaftGroup.GroupListener() {
+            @Override
+            public void leaderChanged(ReplicaId newLeader, long term, boolean ready) {}
+
+            @Override
+            public void removed(long configurationIndex) {
+                reported.add(configurationIndex);
+            }
+        });
+        return reported;
     }
 }
