@@ -90,10 +90,14 @@ public final class StoredState implements DurableState {
 
     /** Deletes everything. */
     void clear() throws IOException {
+        try {
+            stored.clear();
+        } catch (IllegalStateException e) {
+            throw ofDisk(e);
+        }
         hasChanged = false;
         hasUncommitted = false;
         lastCheckpoint = CompletableFuture.completedFuture(null);
-        stored.clear();
     }
 
     @Override

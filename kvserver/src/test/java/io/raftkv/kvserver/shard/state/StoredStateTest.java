@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.shard.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.kvserver.engine.CacheMemory;
@@ -24,6 +25,11 @@ class StoredStateTest {
         }
         store.failAfter(0);
         assertThat(state.tidy(1_000)).isFalse();
+        assertThat(state.hasFailed()).isTrue();
+
+        // The snapshot of a leader can arrive before the next command, when the disk works again.
+        store.failAfter(Integer.MAX_VALUE);
+        assertThatIOException().isThrownBy(state::clear).withMessageContaining("the cable was pulled");
         assertThat(state.hasFailed()).isTrue();
     }
 }
