@@ -113,6 +113,14 @@ final class PageWriter {
         }
     }
 
+    /** Like {@link #check}, but ignores a damaged page, because the disk still works then. */
+    void checkDisk() {
+        IllegalStateException why = failure;
+        if (why != null && !(why instanceof DamagedPageException)) {
+            throw why;
+        }
+    }
+
     /** Writes a batch after all earlier ones. */
     void submit(PageBatch batch) {
         synchronized (this) {

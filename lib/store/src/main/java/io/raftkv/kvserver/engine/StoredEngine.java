@@ -100,9 +100,9 @@ public final class StoredEngine {
         return engine;
     }
 
-    /** Deletes everything. Fails if the engine {@linkplain #hasFailed has failed}, because its disk must not be used again. */
+    /** Deletes everything, also damaged pages. Fails after a failure of the disk, which must not be used again. */
     public void clear() throws IOException {
-        writer.check();
+        writer.checkDisk();
         // A frozen state may still be read. Its pages are missing then, and no other page has their numbers.
         long next = pages.next();
         release();

@@ -335,6 +335,9 @@ class StoredEngineTest {
         assertThat(store.isSetAside()).isTrue();
         assertThatThrownBy(() -> again.engine().begin(0, commands.index + 1, commands.timeMs))
                 .isInstanceOf(DamagedPageException.class);
+
+        again.clear(); // For the snapshot of a leader, which replaces the damaged pages.
+        assertThat(again.hasFailed()).isFalse();
         again.close();
     }
 
