@@ -389,7 +389,8 @@ final class ReplicaManager implements ShardOpener {
     /** Deletes a replica that has left its group. Returns before the data is deleted. Threads: any. */
     private void drop(ShardGroup shard) {
         long groupId = shard.group().id();
-        if (!changing.add(groupId)) {
+        // The files belong to the group, so a late event of an earlier replica must not delete them.
+        if (table.group(shard.shard()) != shard || !changing.add(groupId)) {
             return;
         }
         table.remove(shard);
