@@ -347,7 +347,7 @@ public interface RaftGroup {
         /**
          * This replica has left the group: a member has confirmed that a committed configuration does not contain it.
          * It never starts an election again, and its id is never used again. Its data may be deleted. This event is
-         * repeated after a restart.
+         * repeated after a restart, and for each new listener.
          *
          * @param configurationIndex log index of that configuration
          */
