@@ -232,18 +232,23 @@ final class LocalMember {
      * Founds a service with this member as the only voter. It adds the others when it leads.
      *
      * @param uploadedBytes the size of the {@link #upload} with the first state; 0 for an empty state
-     * @return false if this member belongs to a service already
+     * @return false if this member belongs to another service already
      */
     CompletableFuture<Boolean> found(Roster first, long uploadedBytes) {
         return CompletableFuture.supplyAsync(
                 () -> {
                     try {
-                        return group == null && tryToFound(first, uploadedBytes);
+                        return isOf(first) || (group == null && tryToFound(first, uploadedBytes));
                     } catch (IOException e) {
                         throw new CompletionException(e);
                     }
                 },
                 files);
+    }
+
+    private boolean isOf(Roster service) {
+        Roster present = roster;
+        return present != null && present.serviceId() == service.serviceId();
     }
 
     private boolean tryToFound(Roster first, long uploadedBytes) throws IOException {

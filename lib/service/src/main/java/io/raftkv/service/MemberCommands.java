@@ -10,6 +10,7 @@ import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.security.SecureRandom;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -47,10 +48,14 @@ final class MemberCommands {
         status(connection, args, reply);
     }
 
+    /** {@code FOUND bytes (id address)... [service]}. The id of the service identifies a repetition; release 0.4 sends none. */
     void found(RespConnection connection, byte[][] args, Reply reply) {
+        int end = args.length - args.length % 2;
+        long serviceId = end < args.length ? Wire.number(args[end]) : new SecureRandom().nextLong();
         List<Roster.Member> founders = new ArrayList<>();
-        addressesIn(args, 2).forEach((id, address) -> founders.add(new Roster.Member(id, address, Roster.Part.VOTER)));
-        Roster first = new Roster(new SecureRandom().nextLong(), 1, founders);
+        addressesIn(Arrays.copyOf(args, end), 2)
+                .forEach((id, address) -> founders.add(new Roster.Member(id, address, Roster.Part.VOTER)));
+        Roster first = new Roster(serviceId, 1, founders);
         if (first.find(self.id()) == null) {
             throw new IllegalArgumentException("the founders must include this member");
         }

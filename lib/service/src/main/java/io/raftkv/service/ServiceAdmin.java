@@ -12,6 +12,7 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -143,14 +144,15 @@ public final class ServiceAdmin implements AutoCloseable {
 
     /** Two callers choose the same member, so they found one service. */
     private static HostPort firstOf(Map<HostPort, Report> founders) {
-        return Collections.min(founders.entrySet(), Comparator.comparingLong(founder -> founder.getValue()
-                        .id()))
+        return Collections.min(
+                        founders.entrySet(),
+                        Comparator.comparingLong(founder -> founder.getValue().id()))
                 .getKey();
     }
 
     private boolean found(Map<HostPort, Report> founders, long uploadedBytes) {
-        int version =
-                Objects.requireNonNull(founders.get(firstOf(founders))).codecs().get(0);
+        Report first = Objects.requireNonNull(founders.get(firstOf(founders)));
+        int version = first.codecs().get(0);
         founders.forEach((address, report) -> {
             if (report.newestCodecs() < version) {
                 throw refusal("the service would begin with the codecs of version " + version + ", and " + address
@@ -159,6 +161,9 @@ public final class ServiceAdmin implements AutoCloseable {
         });
         List<Object> words = new ArrayList<>(List.of("FOUND", uploadedBytes));
         founders.forEach((address, report) -> words.addAll(List.of(report.id(), address)));
+        if (!first.isOfFirstRelease()) {
+            words.add(new SecureRandom().nextLong()); // The request is repeated after a lost connection.
+        }
         int limitMs = uploadedBytes == 0 ? core.timeoutMs() : (int) patience.toMillis();
         boolean isNew =
                 calls.callAt(firstOf(founders), limitMs, words.toArray()).asLong() == 1;

@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.raftkv.config.HostPort;
+import io.raftkv.resp.RespClient;
 import io.raftkv.service.MemberStatus.State;
+import io.raftkv.testkit.Patience;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -225,6 +228,32 @@ class MembersTest {
         assertThatThrownBy(() -> client.admin().found(export)).hasMessageContaining("\"codecs notes 1\"");
         assertThat(client.admin().found()).isTrue();
         assertThat(client.submit("a").join()).isEqualTo("1");
+    }
+
+    @Test
+    void aFoundingWhoseReplyIsLostSucceeds() throws IOException {
+        Path export = folder.resolve("export");
+        var client = members.found(1);
+        client.submit("a").join();
+        client.admin().export(export);
+        members.start(2);
+        HostPort address = HostPort.parse(members.address(2));
+        ClientCore core = new ClientCore(List.of(address), null, null, (int) Patience.LIMIT.toMillis());
+        members.notes(2).onRestore = () -> CompletableFuture.supplyAsync(
+                        () -> core.search().links().to(address), core.engine().loop())
+                .thenCompose(connection -> connection)
+                .thenAccept(RespClient::close)
+                .join();
+
+        try (ServiceAdmin admin = new ServiceAdmin(core, true)) {
+            admin.found(export);
+        }
+
+        assertThat(members.client(builder -> builder, 2).query("all").join()).isEqualTo("a");
+        long id = Long.parseUnsignedLong(members.admin(2).status().get(0).id(), 16);
+        String ofAnotherCaller = "FOUND 0 " + id + " " + address;
+        assertThat(members.send(2, ofAnotherCaller + " 7")).isEqualTo(":0");
+        assertThat(members.send(2, ofAnotherCaller)).isEqualTo(":0");
     }
 
     @Test
