@@ -28,9 +28,9 @@ frugal="-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=10 -XX:ParallelGCThr
 # A thread of the optimizing compiler can take 42 MiB, and a large host has 12 of them. A node without room for all gets one.
 few_compilers=-XX:CICompilerCount=2 all_compilers_mib=512
 
-# For a node without room for its unread replies a second time. Netty would keep up to 8 MiB of free buffers for each size and event loop, and
-# 16 MiB of large ones for each core.
-tight="-Dio.netty.allocator.threadLocalChunkCacheMaxBytes=2097152 -Dio.netty.allocator.chunkReuseQueueCapacity=4"
+# For a node without room for its unread replies a second time. Netty would keep free buffers for each size, event loop and core. Its pool of
+# large ones alone can take half as much again as the replies.
+tight="-Dio.netty.allocator.lowMemory=true -Dio.netty.allocator.chunkReuseQueueCapacity=4"
 
 # A node needs this much for classes, code and threads. Its heap may take 11 of 13 parts of the rest: unread replies take an eighth of the heap's
 # size, and the collector and the kernel need tables for it.

@@ -136,6 +136,9 @@ class ContainerLimitIT {
                 await(node, () -> Files.exists(folder.resolve("dump.rdb")));
                 report("save");
 
+                stall(node, operator, VALUE, limitMib / 2); // The buffers of the earlier readers must not add to these.
+                report("further slow readers");
+
                 stallSubscribers(node, operator);
                 report("slow subscribers");
 
