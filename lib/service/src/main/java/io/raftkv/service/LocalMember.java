@@ -142,9 +142,8 @@ final class LocalMember {
     /** Returns the applied roster, or null until the founding of this service is applied. */
     @Nullable
     Roster applied() {
-        Roster known = roster;
         Roster applied = state.roster();
-        return known != null && applied != null && known.serviceId() == applied.serviceId() ? applied : null;
+        return applied != null && isOf(applied) ? applied : null;
     }
 
     /** Returns where the Raft messages for a member go; null for nowhere. */
