@@ -393,6 +393,10 @@ final class ReplicaManager implements ShardOpener {
         if (table.group(shard.shard()) != shard || !changing.add(groupId)) {
             return;
         }
+        if (table.group(shard.shard()) != shard) { // It was reopened between the two steps above.
+            changing.remove(groupId);
+            return;
+        }
         table.remove(shard);
         shard.closeToDrop();
         CompletionStage<@Nullable Void> dropped =
