@@ -29,7 +29,7 @@ frugal="-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=10 -XX:ParallelGCThr
 few_compilers=-XX:CICompilerCount=2 all_compilers_mib=512
 
 # For a node without room for its unread replies a second time. Netty would keep free buffers for each size, event loop and core. Its pool of
-# large ones alone can take half as much again as the replies.
+# large ones alone can take half as much again as the replies. With these, the loops share one pool for each size, and large buffers have none.
 tight="-Dio.netty.allocator.lowMemory=true -Dio.netty.allocator.chunkReuseQueueCapacity=4"
 
 # A node needs this much for classes, code and threads. Its heap may take 11 of 13 parts of the rest: unread replies take an eighth of the heap's
