@@ -39,7 +39,7 @@ outside_mib=176 heap_parts=11 all_parts=13
 # The indexes and write buffers of RocksDB. They lower only the heap that maxmemory asks for, because a small heap leaves them room.
 rocksdb_mib=100
 
-has_largest=false has_initial=false has_tuning=false size_flags=
+has_initial=false has_tuning=false size_flags='' largest_flags='' direct_flag=''
 note_options() { # the text of variables or of a file
     for option in $1; do
         option=${option#[\"\']}
@@ -48,7 +48,8 @@ note_options() { # the text of variables or of a file
             @* | -XX:VMOptionsFile=*) [ ! -f "${option#*[@=]}" ] || note_options "$(sed 's/#.*//' "${option#*[@=]}")" ;;
             -XX:+UseSerialGC | -XX:+UseParallelGC | -XX:+UseG1GC | -XX:+UseZGC | -XX:+UseShenandoahGC | -XX:+UseEpsilonGC)
                 serial='' g1='' has_tuning=true ;;
-            -Xmx* | -XX:MaxHeapSize=* | -XX:M??RAMPercentage=* | -XX:M??RAMFraction=*) has_largest=true ;;
+            -Xmx* | -XX:MaxHeapSize=* | -XX:M??RAMPercentage=* | -XX:M??RAMFraction=*) largest_flags="$largest_flags $option" ;;
+            -XX:MaxDirectMemorySize=*) direct_flag=$option ;;
             -Xms* | -XX:InitialHeapSize=* | -XX:MinHeapSize=*) has_initial=true size_flags="$size_flags $option" ;;
             -XX:*CICompilerCount*) few_compilers='' ;;
             -Dio.netty.allocator.*) tight="$tight $option" ;; # The last one counts.
@@ -79,7 +80,7 @@ heap_flags() { # command, MiB of heap that maxmemory needs
         *" -Xmx"*) echo "-XX:InitialRAMPercentage=100 -XX:+AlwaysPreTouch" && return ;; # The JVM lowers 100 % to -Xmx.
     esac
     sizes='0 0'
-    $has_largest || sizes=$(memory_sizes)
+    [ -n "$largest_flags" ] || sizes=$(memory_sizes)
     memory=${sizes% *} initial=${sizes#* }
     heap=$((memory / 4)) least=256
     if [ "$1" = node ] && [ "$memory" -gt 0 ]; then
@@ -113,3 +114,14 @@ heap_flags() { # command, MiB of heap that maxmemory needs
         [ $heap -le 4096 ] || [ $heap -gt 32768 ] || echo -XX:G1HeapRegionSize=2m # In place of up to 16 MiB.
     fi
 }
+
+# A server limits its buffers outside the heap by the heap's size, as Java does by default. A lower limit saves no memory: Java only ends the process
+# when slow clients reach it. Prints the flag that raises such a limit.
+raised_direct_limit() ( # the flags of the launcher
+    size_flags='' largest_flags=''
+    note_options "${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} $1 ${RAFTKV_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}"
+    # shellcheck disable=SC2086 # Lists.
+    short_java $size_flags $largest_flags "$direct_flag" -XX:+PrintFlagsFinal -version 2>/dev/null </dev/null |
+        awk '{ mib[$2] = int($4 / 1048576) }
+            END { if (mib["MaxDirectMemorySize"] < mib["MaxHeapSize"]) print "-XX:MaxDirectMemorySize=" mib["MaxHeapSize"] "m" }'
+)

@@ -21,7 +21,7 @@ class LauncherHeapIT {
     /** Returns the flags and the properties of the JVM, which runs nothing. */
     private String flags(String variable, String options, String line) throws Exception {
         String script =
-                "RAFTKV_JAVA_OPTS=\"$RAFTKV_JAVA_OPTS -XX:+PrintCommandLineFlags -XshowSettings:properties -version\" \"$0\" "
+                "RAFTKV_JAVA_OPTS=\"$RAFTKV_JAVA_OPTS -XX:+PrintCommandLineFlags -XshowSettings:properties --dry-run\" \"$0\" "
                         + line + " 2>&1";
         return Build.output(
                 folder,
@@ -101,5 +101,19 @@ class LauncherHeapIT {
     void theCollectorOfTheUserCounts(String variable, String options, String line, String collector) throws Exception {
         Files.writeString(folder.resolve("options"), "# A comment.\n\"-XX:+UseParallelGC\"\n");
         assertThat(flags(variable, options, line)).contains("-XX:+Use" + collector + "GC");
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            RAFTKV_JAVA_OPTS,  -XX:MaxRAM=2g,          64,  node,        1024
+            _JAVA_OPTIONS,     -XX:MaxRAM=2g -Xmx600m, 64,  server,      600
+            JAVA_TOOL_OPTIONS, -Xmx128m,               128, coordinator, 512
+            JDK_JAVA_OPTIONS,  -XX:MaxRAM=2g,          700, server,      700
+            """)
+    void directMemoryHasAtLeastTheSizeOfTheHeap(String variable, String options, int setMib, String line, long usedMib)
+            throws Exception {
+        String flags = flags(variable, options + " -XX:MaxDirectMemorySize=" + setMib + "m", line);
+        assertThat(flags).contains("-XX:MaxDirectMemorySize=" + (usedMib << 20) + " ");
+        assertThat(flags.contains("raftkv: using")).isEqualTo(usedMib != setMib);
     }
 }
