@@ -319,14 +319,11 @@ final class ReplicaManager implements ShardOpener {
     /** See {@link ClosedReplicas.Opener}. The closed replica stays in the table and redirects clients until the new one is loaded. */
     private void reopen(ShardGroup old, @Nullable String discard) throws IOException {
         long groupId = old.group().id();
-        if (!changing.add(groupId)) {
+        if (!claim(old)) {
             return;
         }
         ShardGroup opened;
         try {
-            if (table.group(old.shard()) != old) {
-                return;
-            }
             CompletionStage<@Nullable Void> released =
                     discard == null ? node().releaseGroup(groupId) : node().discardState(groupId, discard);
             released.toCompletableFuture().join();
@@ -389,12 +386,7 @@ final class ReplicaManager implements ShardOpener {
     /** Deletes a replica that has left its group. Returns before the data is deleted. Threads: any. */
     private void drop(ShardGroup shard) {
         long groupId = shard.group().id();
-        // The files belong to the group, so a late event of an earlier replica must not delete them.
-        if (table.group(shard.shard()) != shard || !changing.add(groupId)) {
-            return;
-        }
-        if (table.group(shard.shard()) != shard) { // It was reopened between the two steps above.
-            changing.remove(groupId);
+        if (!claim(shard)) {
             return;
         }
         table.remove(shard);
@@ -412,6 +404,20 @@ final class ReplicaManager implements ShardOpener {
                 LOG.info("shard {}: moved away, the replica here is deleted", shard.shard());
             }
         });
+    }
+
+    /** Adds the group to {@link #changing}, if this is its present replica. The files belong to the group, so an earlier one must not change them. */
+    private boolean claim(ShardGroup shard) {
+        long groupId = shard.group().id();
+        // The first comparison keeps a late event from holding the claim while a real one comes.
+        if (table.group(shard.shard()) != shard || !changing.add(groupId)) {
+            return false;
+        }
+        if (table.group(shard.shard()) != shard) {
+            changing.remove(groupId);
+            return false;
+        }
+        return true;
     }
 
     private final class Listener implements ShardGroup.Listener {
