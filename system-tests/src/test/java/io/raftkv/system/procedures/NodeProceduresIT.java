@@ -65,22 +65,24 @@ class NodeProceduresIT {
     }
 
     @Test
-    void aRedisBecomesThreeNodesAndLosesNoWrite() throws Exception {
-        growToThreeNodes();
-        replaceTheFirstNode();
-        assertNothingIsLost(NODES.get(2));
+    void aRedisBecomesANodeAndLosesNoWrite() throws Exception {
+        replaceRedis();
+        assertNothingIsLost(FIRST);
     }
 
     @Test
     @Tag("soak")
     void aRedisBecomesSixNodesAndLosesNoWrite() throws Exception {
+        replaceRedis();
         growToThreeNodes();
         replaceTheFirstNode();
         growToSixNodesAndRetireTheFirst();
         assertNothingIsLost(LAST);
+        // The commands of a machine also find the cluster while its node is stopped.
+        run(LAST, "systemctl stop raftkv-node; systemctl start raftkv-backup");
     }
 
-    private void growToThreeNodes() throws Exception {
+    private void replaceRedis() throws Exception {
         startRedis();
         run(FIRST, Step.INSTALL.commands() + Step.MAKE_KEYS.commands());
         run(FIRST, blocks("start/install.md", "Begin with the data of a Redis").get(0) + Step.START.commands());
@@ -89,7 +91,9 @@ class NodeProceduresIT {
         assertThat(run(FIRST, Step.CHECK.commands())).endsWith("OK\n");
         awaitWrites("one node");
         await(FIRST, LOG_IN + "redis-cli save | grep -qx OK"); // Fails only while a save of the node itself runs.
+    }
 
+    private void growToThreeNodes() throws Exception {
         add(NODES.subList(1, 3));
         awaitWrites("three nodes");
         assertThat(machines.logs()).doesNotContain(" ERROR ");
@@ -124,8 +128,6 @@ class NodeProceduresIT {
         }
         assertHasDataOfRedis(node);
         assertThat(run(node, Step.CHECK.commands())).contains("all serving").endsWith("OK\n");
-        // The commands of a machine also find the cluster while its node is stopped.
-        run(node, "systemctl stop raftkv-node; systemctl start raftkv-backup");
     }
 
     /** Returns the output of commands, each of which must succeed. */

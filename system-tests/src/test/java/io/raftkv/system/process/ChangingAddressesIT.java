@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Names get their addresses late, and change them, as those of pods do. Each process reads names from a file of its own. */
 @Tag("full")
+@Tag("soak")
 @Timeout(600)
 class ChangingAddressesIT {
     private static final List<String> HOSTS = List.of("coordinator-0", "coordinator-1", "server-0", "server-1");

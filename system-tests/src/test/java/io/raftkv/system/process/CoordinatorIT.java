@@ -216,6 +216,7 @@ class CoordinatorIT {
 
     @Test
     @Order(6)
+    @Tag("soak")
     void aNodeIsAddedAndTheLeaderRemoved() {
         String map = cluster.ctl("query");
         int fresh = cluster.startNewCoordinator();

@@ -231,8 +231,10 @@ class MirrorIT {
 
     private static Stream<String> commands(String heading, RedisServer target) {
         try {
-            return Manual.blocks("operate/mirror.md", heading).get(0).lines().map(line -> line.replace("raftkv ", "")
-                    .replace("10.0.0.9:6379", target.address()));
+            return Manual.blocks("operate/mirror.md", heading)
+                    .get(0)
+                    .lines()
+                    .map(line -> line.replace("raftkv ", "").replace("10.0.0.9:6379", target.address()));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -282,6 +284,7 @@ class MirrorIT {
     }
 
     @Test
+    @Tag("soak")
     void aSwitchThatFailsLetsTheWritesAndTheMirrorContinue() throws Exception {
         RedisServer target = redis(Peer.REDIS_7);
         String sides = " --plain --to " + target.address();
@@ -403,6 +406,7 @@ class MirrorIT {
     }
 
     @Test
+    @Tag("soak")
     void noSwitchSucceedsAfterThePromotionOfAnIncompleteTarget() throws Exception {
         RedisServer target = redis(Peer.REDIS_6);
         String sides = " --plain --to " + target.address();
@@ -433,6 +437,7 @@ class MirrorIT {
     }
 
     @Test
+    @Tag("soak")
     void needsOnlyTheRightsThatTheManualNames() throws Exception {
         Path certs = folder.resolve("certs");
         Run.with("", "certs", certs.toString(), "--host", "127.0.0.1", "--client", "mirror")
@@ -533,9 +538,10 @@ class MirrorIT {
                 open(new Background(Map.of(), second.withCoordinators("mirror", "--plain", "--to", target.address())));
         mirror.await(CAUGHT_UP);
         second.ctl("database share 0");
-        Processes.patiently().until(() -> open(new Keys(Processes.plainPort(spare)))
-                .call("SET", "shared", 1)
-                .equals("OK"));
+        Processes.patiently()
+                .until(() -> open(new Keys(Processes.plainPort(spare)))
+                        .call("SET", "shared", 1)
+                        .equals("OK"));
         second.raftkv("mirror", "switch", "--plain", "--to", target.address()).succeeded();
         assertThat(contents(target.keys, 0)).containsKeys("0 whole", "0 shared");
         Keys.assertEqual(contents(target.keys, 0), contents(secondPlain, 0));

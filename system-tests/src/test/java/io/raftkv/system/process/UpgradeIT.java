@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Upgrades a cluster of processes, server by server, as docs/operate/operations.md describes it. */
 @Tag("full")
+@Tag("soak")
 class UpgradeIT {
     private static final int SHARDS = 4;
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -56,7 +57,6 @@ class UpgradeIT {
     }
 
     @Test
-    @Tag("soak")
     void losesNothingAndCanGoBackUntilTheEnd() throws Exception {
         cluster.setLevel(FeatureLevel.FIRST);
         start();
@@ -92,7 +92,6 @@ class UpgradeIT {
 
     /** The old processes are a real build of the newest release. */
     @Test
-    @Tag("soak")
     void theReleaseAndThisBuildServeOneClusterUnderLoadWithScripts() throws Exception {
         Build release = Build.of(Releases.newest());
         cluster.setBuild(release);

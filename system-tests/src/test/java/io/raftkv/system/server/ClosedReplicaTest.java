@@ -98,6 +98,7 @@ class ClosedReplicaTest {
 
     @Test
     @Tag("full")
+    @Tag("soak")
     void aReplicaThatCanNeverFitTakesTheSmallerStateOfItsLeader() throws Exception {
         try (TestCluster cluster = filled()) {
             restart(cluster, 2, SMALL);
@@ -115,6 +116,7 @@ class ClosedReplicaTest {
 
     @Test
     @Tag("full")
+    @Tag("soak")
     void aServerWithAClosedReplicaRedirectsOnlyWhileThereIsALeader() throws Exception {
         try (TestCluster cluster = new TestCluster(folder, 3).startCoordinator(2)) {
             for (int server = 0; server < 3; server++) {
@@ -144,6 +146,7 @@ class ClosedReplicaTest {
 
     @Test
     @Tag("full")
+    @Tag("soak")
     void largerHeapsBringBackAShardThatTwoServersHaveClosed() throws Exception {
         try (TestCluster cluster = filled()) {
             restart(cluster, 1, SMALL);

@@ -274,6 +274,7 @@ class MovesTest {
     }
 
     @Test
+    @Tag("soak")
     void aServerThatWasDownFindsOutThatItsShardsMovedAway() throws Exception {
         startServers(0, 1, 2, 3, 4, 5);
         join(1, 0, 1, 2);
@@ -318,6 +319,7 @@ class MovesTest {
     }
 
     @Test
+    @Tag("soak")
     void aMoveToServersThatAreDownWaitsSaysSoAndCanBeTakenBack() throws Exception {
         startServers(0, 1, 2, 3);
         join(1, 0, 1, 2);
@@ -361,6 +363,7 @@ class MovesTest {
 
     /** Otherwise the coordinator has no address of the server, and its shards wait for it forever. */
     @Test
+    @Tag("soak")
     void aServerThatIsReplacedWhileItRunsAnnouncesItselfAgain() throws Exception {
         startServers(0, 1, 2);
         join(1, 0, 1, 2);
