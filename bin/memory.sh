@@ -5,7 +5,7 @@
 # Runs a short JVM before the real one. The agents, ports and logs in the variables of Java are not meant for it.
 short_java() (
     unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS
-    exec "$java/bin/java" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData -Xshare:auto -Xms8m "$@"
+    exec "$java/bin/java" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData -Xshare:auto -XX:InitialRAMPercentage=0 "$@"
 )
 
 # Short-lived commands and coordinators have small heaps: they use Serial GC. Short-lived ones have no optimizing compiler.
@@ -39,19 +39,19 @@ outside_mib=176 heap_parts=11 all_parts=13
 # The indexes and write buffers of RocksDB. They lower only the heap that maxmemory asks for, because a small heap leaves them room.
 rocksdb_mib=100
 
-has_initial=false has_tuning=false size_flags='' largest_flags='' direct_flag=''
+has_initial=false has_tuning=false size_flags='' largest_flags='' direct_flag='' netty_direct=''
 note_options() { # the text of variables or of a file
     for option in $1; do
-        option=${option#[\"\']}
-        option=${option%[\"\']}
+        case $option in *[\"\']*) option=$(printf %s "$option" | tr -d "\"'") ;; esac
         case $option in
-            @* | -XX:VMOptionsFile=*) [ ! -f "${option#*[@=]}" ] || note_options "$(sed 's/#.*//' "${option#*[@=]}")" ;;
+            @* | -XX:VMOptionsFile=*) [ ! -f "${option#*[@=]}" ] || note_options "$(sed 's/#.*//' "${option#*[@=]}" | tr -d '\r')" ;;
             -XX:+UseSerialGC | -XX:+UseParallelGC | -XX:+UseG1GC | -XX:+UseZGC | -XX:+UseShenandoahGC | -XX:+UseEpsilonGC)
                 serial='' g1='' has_tuning=true ;;
             -Xmx* | -XX:MaxHeapSize=* | -XX:M??RAMPercentage=* | -XX:M??RAMFraction=*) largest_flags="$largest_flags $option" ;;
             -XX:MaxDirectMemorySize=*) direct_flag=$option ;;
             -Xms* | -XX:InitialHeapSize=* | -XX:MinHeapSize=*) has_initial=true size_flags="$size_flags $option" ;;
             -XX:*CICompilerCount*) few_compilers='' ;;
+            -Dio.netty.maxDirectMemory=*) netty_direct=${option#*=} ;;
             -Dio.netty.allocator.*) tight="$tight $option" ;; # The last one counts.
             -XX:InitialRAM*) has_initial=true ;;
             -XX:MaxRAM=* | -XX:?UseContainerSupport) size_flags="$size_flags $option" ;;
@@ -115,13 +115,19 @@ heap_flags() { # command, MiB of heap that maxmemory needs
     fi
 }
 
-# A server limits its buffers outside the heap by the heap's size, as Java does by default. A lower limit saves no memory: Java only ends the process
-# when slow clients reach it. Prints the flag that raises such a limit.
-raised_direct_limit() ( # the flags of the launcher
+# A server limits its buffers outside the heap by the heap's size, as Java and Netty do by default. A lower limit saves no memory: it only ends the
+# process when slow clients reach it. Prints the flags that raise such limits. The class DirectLimit checks the result, and logs it.
+raised_direct_limits() ( # the flags of the launcher
+    [ -n "$direct_flag$netty_direct" ] || return 0
     size_flags='' largest_flags=''
     note_options "${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} $1 ${RAFTKV_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}"
     # shellcheck disable=SC2086 # Lists.
-    short_java $size_flags $largest_flags "$direct_flag" -XX:+PrintFlagsFinal -version 2>/dev/null </dev/null |
-        awk '{ mib[$2] = int($4 / 1048576) }
-            END { if (mib["MaxDirectMemorySize"] < mib["MaxHeapSize"]) print "-XX:MaxDirectMemorySize=" mib["MaxHeapSize"] "m" }'
+    short_java -XX:+IgnoreUnrecognizedVMOptions $size_flags $largest_flags $direct_flag -XX:+PrintFlagsFinal -version 2>/dev/null </dev/null |
+        awk -v has_flag="$direct_flag" -v netty="$netty_direct" '
+            function raise(flag) { printf "%s=%.0f -Draftkv.direct.raised=true ", flag, bytes["MaxHeapSize"] }
+            { bytes[$2] = $4 + 0 }
+            END {
+                if (has_flag && bytes["MaxDirectMemorySize"] < bytes["MaxHeapSize"]) raise("-XX:MaxDirectMemorySize")
+                if (netty + 0 > 0 && netty + 0 < bytes["MaxHeapSize"]) raise("-Dio.netty.maxDirectMemory")
+            }'
 )

@@ -5,6 +5,7 @@ import io.raftkv.cli.certs.CertificateFolder;
 import io.raftkv.cli.conf.Directive;
 import io.raftkv.cli.console.Console;
 import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.node.DirectLimit;
 import io.raftkv.cli.node.Logging;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.NodeAddress;
@@ -116,6 +117,7 @@ public final class CombinedCommand implements Callable<Integer> {
             settings.warnings().forEach(log::message);
             ImageWarnings.of(settings, console).forEach(log::message);
             MachineLimits.warnOfMemory(plan.server());
+            DirectLimit.warn();
             prepareFounding(plan, folder);
             NodePlan withData = new FirstImport(settings, folder, log).runIfDue(plan);
             folder.storeClientConfig(plan.founding().coordinators(), plan.peerKey());

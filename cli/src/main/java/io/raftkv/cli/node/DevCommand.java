@@ -95,6 +95,7 @@ public final class DevCommand implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         check();
+        DirectLimit.warn();
         LocalCluster cluster = LocalCluster.start(
                 new LocalCluster.Plan(
                         coordinators,

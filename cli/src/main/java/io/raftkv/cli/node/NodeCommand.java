@@ -145,6 +145,7 @@ abstract class NodeCommand<C extends Record> implements Callable<Integer> {
 
     /** Starts the node as soon as its ports are free, and watches the heap. Null stands for a port that the node does not open. */
     final <N> N start(Starter<N> starter, @Nullable HostPort... ports) throws IOException, InterruptedException {
+        DirectLimit.warn();
         return PortWaiter.start(Stream.of(ports).filter(Objects::nonNull).toList(), console::message, () -> {
             Ledger ledger = Ledger.ofHeap(); // A failed attempt leaves its accounts behind.
             N started = starter.start(ledger);

@@ -3,6 +3,8 @@ package io.raftkv.system.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.system.harness.Build;
+import io.raftkv.system.harness.JavaOptions;
+import io.raftkv.system.harness.NodeProcess;
 import io.raftkv.testkit.Project;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,6 +43,7 @@ class LauncherHeapIT {
             -XX:MaxRAM=2g,                         node,                    1024, false
             -XX:MaxRAM=2g,                         node --maxmemory 1500mb, 1584, true
             -XX:MaxRAM=2g -Xms128m,                node --maxmemory 1gb,    1572, false
+            -XX:MaxRAM=2g -XX:MinHeapSize=256m,    node,                    1024, false
             -XX:MaxRAM=2g -Xms1200m,               node,                    1200, false
             -XX:MaxRAM=2g -XX:MaxRAMPercentage=75, node,                    1536, false
             -XX:MaxRAM=2g,                         server,                  512,  false
@@ -99,7 +102,7 @@ class LauncherHeapIT {
             RAFTKV_JAVA_OPTS,  -XX:+UseNUMA -XX:ParallelGCThreads=2, ctl,    Serial
             """)
     void theCollectorOfTheUserCounts(String variable, String options, String line, String collector) throws Exception {
-        Files.writeString(folder.resolve("options"), "# A comment.\n\"-XX:+UseParallelGC\"\n");
+        Files.writeString(folder.resolve("options"), "# A comment.\n\"-XX:+UseParallelGC\"\r\n");
         assertThat(flags(variable, options, line)).contains("-XX:+Use" + collector + "GC");
     }
 
@@ -107,13 +110,28 @@ class LauncherHeapIT {
     @CsvSource(textBlock = """
             RAFTKV_JAVA_OPTS,  -XX:MaxRAM=2g,          64,  node,        1024
             _JAVA_OPTIONS,     -XX:MaxRAM=2g -Xmx600m, 64,  server,      600
-            JAVA_TOOL_OPTIONS, -Xmx128m,               128, coordinator, 512
+            JAVA_TOOL_OPTIONS, -Xmx"128m",             128, coordinator, 512
             JDK_JAVA_OPTIONS,  -XX:MaxRAM=2g,          700, server,      700
             """)
     void directMemoryHasAtLeastTheSizeOfTheHeap(String variable, String options, int setMib, String line, long usedMib)
             throws Exception {
         String flags = flags(variable, options + " -XX:MaxDirectMemorySize=" + setMib + "m", line);
         assertThat(flags).contains("-XX:MaxDirectMemorySize=" + (usedMib << 20) + " ");
-        assertThat(flags.contains("raftkv: using")).isEqualTo(usedMib != setMib);
+        assertThat(flags.contains("raftkv.direct.raised")).isEqualTo(usedMib != setMib);
+    }
+
+    /** The launcher does not read a file of {@code -XX:Flags}. */
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            -Dio.netty.maxDirectMemory=67108864, was raised
+            -XX:Flags=%s,                        slow clients can end
+            """)
+    void aNodeLogsALowLimitOfDirectMemory(String option, String warning) throws Exception {
+        Path file = Files.writeString(folder.resolve("flags"), "MaxDirectMemorySize=64m\n");
+        try (NodeProcess node = new NodeProcess(folder.resolve("node"))) {
+            node.launchWith(JavaOptions.ofThisTest() + " " + option.formatted(file), Build.PRESENT);
+            node.awaitStart();
+            assertThat(node.log).content().contains(warning);
+        }
     }
 }
