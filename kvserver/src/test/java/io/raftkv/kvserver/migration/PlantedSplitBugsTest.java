@@ -64,6 +64,7 @@ class PlantedSplitBugsTest {
     }
 
     @Tag("full")
+    @Tag("soak")
     @Test
     void theSimulationOfTransactionsFindsOne() throws Exception {
         search("parts-execute-at-once", AcrossRun.class, 1);
@@ -97,6 +98,7 @@ class PlantedSplitBugsTest {
     }
 
     @Tag("full")
+    @Tag("soak")
     @ParameterizedTest
     @CsvSource({
         "databases-follow-the-shard-count, migration.SplitScenariosTest, aSpreadDatabaseStaysInItsShard, database 1",
