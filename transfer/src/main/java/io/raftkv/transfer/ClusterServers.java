@@ -8,6 +8,7 @@ import io.raftkv.net.SocketIo;
 import io.raftkv.overview.ClusterView;
 import io.raftkv.overview.ReplicaReader;
 import io.raftkv.protocol.ShardRouting;
+import io.raftkv.resp.ConnectionLost;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import io.raftkv.transfer.text.FailureText;
@@ -54,13 +55,26 @@ public final class ClusterServers implements AutoCloseable {
         Poll poll = new Poll(HANDSHAKE_PAUSE, patience);
         while (true) {
             try {
-                return ServerLink.connect(loops, server, options);
+                ServerLink link = ServerLink.connect(loops, server, options);
+                return patience.isZero() ? link : confirmed(link);
             } catch (IOException e) {
                 // A busy server ends a handshake that has waited for too long.
-                if (!(e.getCause() instanceof SSLException) || !poll.next()) {
+                boolean isEnded = e instanceof ConnectionLost || e.getCause() instanceof SSLException;
+                if (!isEnded || !poll.next()) {
                     throw e;
                 }
             }
+        }
+    }
+
+    /** With TLS 1.3, the handshake of a client ends first. Only a reply shows that the server has ended its own in time. */
+    private static ServerLink confirmed(ServerLink link) throws IOException {
+        try {
+            link.call("PING");
+            return link;
+        } catch (IOException e) {
+            link.close();
+            throw e;
         }
     }
 
