@@ -13,6 +13,7 @@ import io.raftkv.raft.ReadMode;
 import io.raftkv.raft.ReplicaId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.concurrent.CompletionStage;
@@ -107,10 +108,11 @@ public final class ShardLoopGroup implements RaftGroup {
      * it. But some may be on their way already. These must not overtake, so they are refused too.
      */
     private final class Proposal implements Completion, Runnable {
-        private final Bytes command;
         private final Completion completion;
         private final boolean mayUseReserve;
         private final long refusalsBefore = refusalsSeen;
+        /** Null once it has gone to Raft. The entry is a copy, and no account has room for both. */
+        private @Nullable Bytes command;
 
         Proposal(Bytes command, Completion completion, boolean mayUseReserve) {
             this.mayUseReserve = mayUseReserve;
@@ -120,13 +122,15 @@ public final class ShardLoopGroup implements RaftGroup {
 
         @Override
         public void run() {
+            Bytes passed = Objects.requireNonNull(command);
+            command = null;
             RaftException refusal = lastRefusal;
             if (refusal != null && refusalsBefore < refusals) {
                 failed(refusal);
             } else if (mayUseReserve) {
-                group.proposeUsingReserve(command, this);
+                group.proposeUsingReserve(passed, this);
             } else {
-                group.propose(command, this);
+                group.propose(passed, this);
             }
         }
 

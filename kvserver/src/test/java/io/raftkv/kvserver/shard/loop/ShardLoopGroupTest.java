@@ -7,6 +7,7 @@ import io.raftkv.raft.Completion;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;
+import java.lang.ref.WeakReference;
 import java.lang.reflect.Proxy;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -18,6 +19,8 @@ class ShardLoopGroupTest {
     private final ManualLoop data = new ManualLoop();
     private final List<String> proposed = new ArrayList<>();
     private final List<String> refused = new ArrayList<>();
+    private final List<Completion> waiting = new ArrayList<>();
+    private WeakReference<Bytes> last;
     private boolean refuses;
 
     private final RaftGroup group = new ShardLoopGroup(
@@ -36,10 +39,12 @@ class ShardLoopGroupTest {
 
     private void propose(Bytes command, Completion completion) {
         assertThat(raft.inLoop()).isTrue();
+        last = new WeakReference<>(command);
         if (refuses) {
             completion.failed(new RaftException.Busy("the test refuses commands", 1));
         } else {
             proposed.add(command.toUtf8());
+            waiting.add(completion);
         }
     }
 
@@ -108,6 +113,17 @@ class ShardLoopGroupTest {
         data.runAll();
         raft.runOne();
         assertThat(proposed).containsExactly("a", "b");
+    }
+
+    /** The entry is a copy, and only that is counted. It may wait behind a long write that takes all free memory. */
+    @Test
+    void aProposalKeepsNoCommandThatRaftHasTaken() {
+        send("a");
+        data.runAll();
+        raft.runAll();
+        System.gc();
+        assertThat(last.get()).isNull();
+        assertThat(waiting).hasSize(1);
     }
 
     /** A client may have sent both to the same key. */
