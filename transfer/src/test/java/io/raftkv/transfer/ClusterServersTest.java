@@ -46,7 +46,7 @@ class ClusterServersTest {
         try (ClusterServers cluster = new ClusterServers(ClientConfig.of("127.0.0.1:1"), PATIENCE_MS);
                 ServerSocket busy = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             busy.setSoTimeout(PATIENCE_MS);
-            Thread.ofVirtual().start(new FutureTask<>(() -> {
+            FutureTask<Void> server = new FutureTask<>(() -> {
                 try (Socket ended = busy.accept()) {
                     ended.getInputStream().read();
                 }
@@ -56,8 +56,10 @@ class ClusterServersTest {
                     }
                 }
                 return null;
-            }));
-            try (ServerLink link = cluster.connect(HostPort.parse("127.0.0.1:" + busy.getLocalPort()))) {
+            });
+            Thread.ofVirtual().start(server);
+            try (AutoCloseable _ = () -> server.get(PATIENCE_MS, TimeUnit.MILLISECONDS);
+                    ServerLink link = cluster.connect(HostPort.parse("127.0.0.1:" + busy.getLocalPort()))) {
                 assertThat(link.call("PING").asText()).isEqualTo("PONG");
             }
         }
