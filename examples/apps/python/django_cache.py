@@ -17,7 +17,7 @@ cache.set("views", 0, timeout=None)
 for page in pages:
     while True:
         try:
-            cache.set(f"page-{page}", page)
+            cache.set(f"page-{page}", page, timeout=3600)  # A slow run outlasts the default of 300 s.
             views = cache.incr("views")
             break
         except ConnectionError:

@@ -53,6 +53,6 @@ if STEP == "try":
     try_cache()
     try_sessions()
 elif STEP == "fill":
-    cache.set_many(pages())
+    cache.set_many(pages(), timeout=3600)  # A slow run outlasts the default of 300 s.
 else:
     assert cache.get_many(pages()) == pages()

@@ -20,7 +20,7 @@ queue = Queue(connection=redis)
 jobs = []
 cache.set("home", "often read")
 for page in range(PAGES):
-    cache.set(f"page-{page}", os.urandom(PAGE_BYTES))
+    cache.set(f"page-{page}", os.urandom(PAGE_BYTES), timeout=3600)  # A slow run outlasts the default of 300 s.
     if page % PAGES_PER_JOB == 0:
         jobs.append(queue.enqueue("operator.neg", page))
         cache.get_or_set("home", "often read")
