@@ -5,9 +5,11 @@ import static io.raftkv.raft.server.TestCluster.get;
 import static io.raftkv.raft.server.TestCluster.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.EntryInfo;
+import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.ReadMode;
 import io.raftkv.raft.ReplicaId;
@@ -98,7 +100,10 @@ class FoundingTest {
 
         get(leader.changeMembers(replicas(1), replicas(2), 1));
         until(() -> reader.leader() != null);
-        assertThat(get(reader.read(ReadMode.ANY, cluster.sums.get(2L)::sum))).isEqualTo(7);
+        // A read is refused while the new member is far behind. The first one that succeeds must be right.
+        long sum = await().ignoreExceptionsMatching(e -> e.getCause() instanceof RaftException.Busy)
+                .until(() -> get(reader.read(ReadMode.ANY, cluster.sums.get(2L)::sum)), _ -> true);
+        assertThat(sum).isEqualTo(7);
         cluster.stop(2);
         assertThat(get(leader.propose(Sum.add(1)))).isEqualTo(8L);
         assertThat(leader.status().configuration().learners()).isEqualTo(replicas(2));
