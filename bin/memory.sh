@@ -40,11 +40,9 @@ outside_mib=176 heap_parts=11 all_parts=13
 rocksdb_mib=100
 
 has_initial=false has_tuning=false size_flags='' largest_flags='' direct_flag='' netty_direct=''
-note_options() { # the text of variables or of a file
-    for option in $1; do
-        case $option in *[\"\']*) option=$(printf %s "$option" | tr -d "\"'") ;; esac
+note_options() { # the flags of the launcher
+    for option in $(java_options "$1"); do
         case $option in
-            @* | -XX:VMOptionsFile=*) [ ! -f "${option#*[@=]}" ] || note_options "$(sed 's/#.*//' "${option#*[@=]}" | tr -d '\r')" ;;
             -XX:+UseSerialGC | -XX:+UseParallelGC | -XX:+UseG1GC | -XX:+UseZGC | -XX:+UseShenandoahGC | -XX:+UseEpsilonGC)
                 serial='' g1='' has_tuning=true ;;
             -Xmx* | -XX:MaxHeapSize=* | -XX:M??RAMPercentage=* | -XX:M??RAMFraction=*) largest_flags="$largest_flags $option" ;;
@@ -59,7 +57,7 @@ note_options() { # the text of variables or of a file
         esac
     done
 }
-note_options "${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${RAFTKV_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}"
+note_options ''
 
 # The ledger leaves a tenth of the heap to the collector. G1 would keep all of that in reserve, so a full server would have hardly any young
 # generation, and would collect all the time. With less than 5 %, evacuations fail.
@@ -120,7 +118,7 @@ heap_flags() { # command, MiB of heap that maxmemory needs
 raised_direct_limits() ( # the flags of the launcher
     [ -n "$direct_flag$netty_direct" ] || return 0
     size_flags='' largest_flags=''
-    note_options "${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} $1 ${RAFTKV_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}"
+    note_options "$1"
     # shellcheck disable=SC2086 # Lists.
     short_java -XX:+IgnoreUnrecognizedVMOptions $size_flags $largest_flags $direct_flag -XX:+PrintFlagsFinal -version 2>/dev/null </dev/null |
         awk -v has_flag="$direct_flag" -v netty="$netty_direct" '

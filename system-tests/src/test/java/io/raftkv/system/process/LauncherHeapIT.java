@@ -106,6 +106,19 @@ class LauncherHeapIT {
         assertThat(flags(variable, options, line)).contains("-XX:+Use" + collector + "GC");
     }
 
+    /** A bar stands for the end of a line. */
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            @,                  -Dlist="a \\|b" -XX:+UseParallelGC, Parallel
+            @,                  -Dopen="a|-XX:+UseParallelGC,       Parallel
+            @,                  -Dx=1#was -XX:+UseParallelGC,       Serial
+            -XX:VMOptionsFile=, -Dlist="a|b" -XX:+UseParallelGC,    Parallel
+            """)
+    void aFileIsSplitAsJavaDoes(String start, String text, String collector) throws Exception {
+        Files.writeString(folder.resolve("options"), text.replace('|', '\n'));
+        assertThat(flags("RAFTKV_JAVA_OPTS", start + "options", "ctl")).contains("-XX:+Use" + collector + "GC");
+    }
+
     @ParameterizedTest
     @CsvSource(textBlock = """
             RAFTKV_JAVA_OPTS,  -XX:MaxRAM=2g,          64,  node,        1024
@@ -120,18 +133,41 @@ class LauncherHeapIT {
         assertThat(flags.contains("raftkv.direct.raised")).isEqualTo(usedMib != setMib);
     }
 
-    /** The launcher does not read a file of {@code -XX:Flags}. */
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            JDK_JAVA_OPTIONS,  @"my options",                        600
+            JAVA_TOOL_OPTIONS, -XX:VMOptionsFile="my vm options",    600
+            RAFTKV_JAVA_OPTS,  -Downer=O'Neil -XX:Flags=flags,       600
+            JAVA_TOOL_OPTIONS, -Xmx700m -XX:Flags=flags,             700
+            _JAVA_OPTIONS,     -XX:Flags=flags -Dtext="a -Xmx100m",  600
+            """)
+    void aLowLimitOfDirectMemoryIsFoundInEachKindOfFile(String variable, String options, long heapMib)
+            throws Exception {
+        Files.writeString(folder.resolve("my options"), "-Dtext=\"a\\\"#\" \"-XX:VMOptionsFile=my vm options\"\n");
+        Files.writeString(folder.resolve("my vm options"), "-Dtext=a#b -Xmx600m -XX:MaxDirectMemorySize=64m");
+        Files.writeString(folder.resolve("flags"), "MaxHeapSize=600m MaxDirectMemorySize=64m # MaxHeapSize=8m\n");
+        assertThat(flags(variable, options, "node"))
+                .contains("-XX:MaxHeapSize=" + (heapMib << 20) + " ")
+                .contains("-XX:MaxDirectMemorySize=" + (heapMib << 20) + " ");
+    }
+
+    /** The launcher does not read a pipe. */
     @ParameterizedTest
     @CsvSource(textBlock = """
             -Dio.netty.maxDirectMemory=67108864, was raised
             -XX:Flags=%s,                        slow clients can end
             """)
     void aNodeLogsALowLimitOfDirectMemory(String option, String warning) throws Exception {
-        Path file = Files.writeString(folder.resolve("flags"), "MaxDirectMemorySize=64m\n");
+        Build.output(folder, List.of("mkfifo", "pipe"));
+        Process writer = new ProcessBuilder("sh", "-c", "echo MaxDirectMemorySize=64m > pipe")
+                .directory(folder.toFile())
+                .start();
         try (NodeProcess node = new NodeProcess(folder.resolve("node"))) {
-            node.launchWith(JavaOptions.ofThisTest() + " " + option.formatted(file), Build.PRESENT);
+            node.launchWith(JavaOptions.ofThisTest() + " " + option.formatted(folder.resolve("pipe")), Build.PRESENT);
             node.awaitStart();
             assertThat(node.log).content().contains(warning);
+        } finally {
+            writer.destroy();
         }
     }
 }
