@@ -108,11 +108,12 @@ public final class ShardLoopGroup implements RaftGroup {
      * it. But some may be on their way already. These must not overtake, so they are refused too.
      */
     private final class Proposal implements Completion, Runnable {
-        private final Completion completion;
         private final boolean mayUseReserve;
         private final long refusalsBefore = refusalsSeen;
         /** Null once it has gone to Raft. The entry is a copy, and no account has room for both. */
         private @Nullable Bytes command;
+        /** Null once it has its result. It refers to the request, and Raft may keep this object until later entries are applied. */
+        private @Nullable Completion completion;
 
         Proposal(Bytes command, Completion completion, boolean mayUseReserve) {
             this.mayUseReserve = mayUseReserve;
@@ -136,7 +137,7 @@ public final class ShardLoopGroup implements RaftGroup {
 
         @Override
         public void succeeded(@Nullable Object result) {
-            completion.succeeded(result);
+            takeCompletion().succeeded(result);
         }
 
         @Override
@@ -148,8 +149,14 @@ public final class ShardLoopGroup implements RaftGroup {
             }
             loop.execute(() -> {
                 refusalsSeen += isRefusal ? 1 : 0;
-                completion.failed(failure);
+                takeCompletion().failed(failure);
             });
+        }
+
+        private Completion takeCompletion() {
+            Completion taken = Objects.requireNonNull(completion);
+            completion = null;
+            return taken;
         }
     }
 

@@ -126,6 +126,19 @@ class ShardLoopGroupTest {
         assertThat(waiting).hasSize(1);
     }
 
+    /** Raft keeps the completions of an iteration together, also while the last one waits for a long write. */
+    @Test
+    void aProposalKeepsNoRequestThatHasItsResult() {
+        WeakReference<Object> answered = new WeakReference<>(group.propose(Bytes.utf8("a")));
+        data.runAll();
+        raft.runAll();
+        data.execute(() -> waiting.getFirst().succeeded("result"));
+        data.runAll();
+        System.gc();
+        assertThat(answered.get()).isNull();
+        assertThat(waiting).hasSize(1);
+    }
+
     /** A client may have sent both to the same key. */
     @Test
     void noCommandOvertakesARefusedOne() {
