@@ -68,6 +68,13 @@ public sealed interface AcrossWork extends ShardWork {
      */
     record Part(SessionToken session, long sequence, boolean mayWait, int keepSlotsMs, TransactionPart part)
             implements AcrossWork {
+        /** Only the commit, which has the number of the transaction. Without the result of a lock, the transaction ends unexecuted. */
+        @Override
+        public boolean mayAskForResult() {
+            return part.terms().id().equals(new TransactionId(session.group(), session.session(), sequence))
+                    && !part.commands().isEmpty();
+        }
+
         @Override
         public void writeTo(WorkWriter out) {
             Terms terms = part.terms();
@@ -214,36 +221,35 @@ public sealed interface AcrossWork extends ShardWork {
     /** Reads this or any other {@link ShardWork}, from the arguments of RKV.FORWARD. Any client may have sent them. */
     static ShardWork parse(byte[][] args, Limits limits) throws CommandException {
         WorkReader in = new WorkReader(args, limits);
-        AcrossWork work =
-                switch (CommandSpec.lowerCase(in.next())) {
-                    case "part" -> Part.read(in);
-                    case "trypart" ->
-                        new Try(
-                                in.number(Read.SMALL_BYTES),
-                                (int) in.number(PlainDatabases.COUNT - 1),
-                                in.watched(true),
-                                in.commandsOfClusterKeys());
-                    case "finish" -> new Finish(in.flag(), in.id());
-                    case "forget" -> {
-                        List<TransactionId> ids = new ArrayList<>();
-                        while (!in.isAtEnd()) {
-                            ids.add(in.id());
-                        }
-                        yield new Forget(ids);
-                    }
-                    case "settle" -> new Settle(in.id());
-                    case "script" -> new FindScript(CommandSpec.lowerCase(in.next()));
-                    case "look" -> Look.read(in);
-                    case "walk" -> new Walk(in.number(Position.END - 1), in.rest());
-                    case "share" ->
-                        new Share(
-                                in.session(),
-                                in.number(Long.MAX_VALUE),
-                                PlainDatabases.inEngine((int) in.number(PlainDatabases.COUNT - 1)),
-                                Sharing.Step.values()[(int) in.number(Sharing.Step.values().length - 1)],
-                                in.number(Long.MAX_VALUE));
-                    default -> null;
-                };
+        AcrossWork work = switch (CommandSpec.lowerCase(in.next())) {
+            case "part" -> Part.read(in);
+            case "trypart" ->
+                new Try(
+                        in.number(Read.SMALL_BYTES),
+                        (int) in.number(PlainDatabases.COUNT - 1),
+                        in.watched(true),
+                        in.commandsOfClusterKeys());
+            case "finish" -> new Finish(in.flag(), in.id());
+            case "forget" -> {
+                List<TransactionId> ids = new ArrayList<>();
+                while (!in.isAtEnd()) {
+                    ids.add(in.id());
+                }
+                yield new Forget(ids);
+            }
+            case "settle" -> new Settle(in.id());
+            case "script" -> new FindScript(CommandSpec.lowerCase(in.next()));
+            case "look" -> Look.read(in);
+            case "walk" -> new Walk(in.number(Position.END - 1), in.rest());
+            case "share" ->
+                new Share(
+                        in.session(),
+                        in.number(Long.MAX_VALUE),
+                        PlainDatabases.inEngine((int) in.number(PlainDatabases.COUNT - 1)),
+                        Sharing.Step.values()[(int) in.number(Sharing.Step.values().length - 1)],
+                        in.number(Long.MAX_VALUE));
+            default -> null;
+        };
         if (work == null) {
             return FeedWork.parse(args, limits);
         }

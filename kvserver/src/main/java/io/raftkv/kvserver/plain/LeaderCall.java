@@ -76,6 +76,19 @@ abstract class LeaderCall extends RetriedCall {
     /** The call has ended with a result, or with an error that another attempt would return too. */
     abstract void done(RespValue result);
 
+    /** Returns the work for the next attempt. */
+    ShardWork nextWork() {
+        return work.get();
+    }
+
+    /** Returns whether the work is a write that may be done, and whose client still waits for the reply. */
+    final boolean owesResult() {
+        return mayBeDone()
+                && work.get().mayAskForResult()
+                && reply.connection().<@Nullable MeasuredClient>attachment() != null
+                && !reply.connection().hasClientLeft();
+    }
+
     @Override
     protected final void attempt() {
         MeasuredClient client = reply.connection().<@Nullable MeasuredClient>attachment();
@@ -90,7 +103,7 @@ abstract class LeaderCall extends RetriedCall {
             }
             giveUp(new RaftException.Busy("the client has left while its writes were paused", 0));
         } else {
-            send(work.get());
+            send(nextWork());
         }
     }
 
@@ -127,7 +140,7 @@ abstract class LeaderCall extends RetriedCall {
 
     /** A long write may take any time, as in Redis. Only a caller with a shorter time-out can do without its result. */
     @Override
-    protected final int overtimeMs() {
+    protected int overtimeMs() {
         return timeoutMs >= TIMEOUT_MS && !isPaused && link.isHeldUp() ? TIMEOUT_MS : 0;
     }
 

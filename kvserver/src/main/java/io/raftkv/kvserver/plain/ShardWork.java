@@ -162,6 +162,13 @@ public interface ShardWork {
                 || this instanceof Wait wait && wait.command().command().isWrite();
     }
 
+    /** Returns whether the work is a write in a session whose result goes to a client, and is never an empty array. See {@link SessionCall}. */
+    default boolean mayAskForResult() {
+        return this instanceof Write write && !write.commands().isEmpty()
+                || this instanceof Exec exec && !exec.commands().isEmpty()
+                || this instanceof Wait && isWrite();
+    }
+
     /** More than anybody waits. Its nanoseconds are a number of 64 bits. */
     long MAX_WAITED_MS = TimeUnit.DAYS.toMillis(36_500);
 

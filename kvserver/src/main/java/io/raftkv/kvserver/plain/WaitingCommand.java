@@ -152,7 +152,7 @@ public final class WaitingCommand {
             }
         } else if (isInVain && end != null) {
             finish(end);
-        } else if (value.isNull() && remainingMs() > 0) {
+        } else if ((value.isNull() || value.equals(SessionCall.NOT_DONE)) && remainingMs() > 0) {
             long pause = Math.max(0, PAUSE_NANOS - (loop.nowNanos() - attemptNanos));
             loop.schedule(pause, this::tryAgain);
         } else {
