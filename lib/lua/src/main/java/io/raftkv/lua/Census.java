@@ -2,6 +2,7 @@ package io.raftkv.lua;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,13 +21,15 @@ final class Census {
 
     private final Budget owner;
     private final byte mark;
+    private final LongUnaryOperator padding;
     private final Deque<Counted> open = new ArrayDeque<>();
     private long bytes;
     private long objects;
     private long references;
 
     /** @param mark positive, and different from that of the previous count */
-    Census(Budget owner, byte mark) {
+    Census(Budget owner, byte mark, LongUnaryOperator padding) {
+        this.padding = padding;
         this.owner = owner;
         this.mark = mark;
     }
@@ -57,7 +60,7 @@ final class Census {
 
     /** Adds an array with this many bytes of content. Empty arrays are shared. */
     void addArray(long content) {
-        bytes += content == 0 ? 0 : (ARRAY_BYTES + content + 7) & -8;
+        bytes += content == 0 ? 0 : ((ARRAY_BYTES + content + 7) & -8) + padding.applyAsLong(content);
     }
 
     void addBytes(long count) {

@@ -30,7 +30,7 @@ final class LiveBytes {
      */
     void count(long pending, long allocated) {
         mark = (byte) (mark % Byte.MAX_VALUE + 1);
-        Census census = new Census(run.budget, mark);
+        Census census = new Census(run.budget, mark, run.padding);
         run.addTo(census);
         long held = census.bytes() + pending;
         run.budget.restart(held, Math.max(MIN_INTERVAL, held / 2));

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.LongConsumer;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +42,7 @@ public final class LuaRun {
 
     final Budget budget;
     final LuaTable globals;
+    LongUnaryOperator padding = length -> 0;
     private final LuaGlobals shared;
     private final long steps;
     private final @Nullable Object host;
@@ -127,6 +129,11 @@ public final class LuaRun {
     /** Returns whether this run limits its live bytes, and not the sum of its allocations. */
     public boolean countsLiveBytes() {
         return !budget.isFixed();
+    }
+
+    /** Lets each array count more among the live bytes. The function returns the further bytes for the length of its content. */
+    public void countPadding(LongUnaryOperator ofArray) {
+        padding = ofArray;
     }
 
     /** Lets the next report of the live bytes come after at most so many allocated bytes. For a run that {@link #countsLiveBytes}. */

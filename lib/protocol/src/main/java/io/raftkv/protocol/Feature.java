@@ -71,7 +71,8 @@ public enum Feature {
     FIELD_COUNT_ERRORS(6, "`HGETEX` and `HSETEX` without fields have the errors of Redis."),
     ORDERED_LIMITS(6, "All servers keep the same one of two simultaneous changes of a limit such as `maxmemory`."),
     COMMIT_PEAKS(6, "Other writes leave the memory that a transaction across shards needs during its commit."),
-    CONFIRMED_RETIREMENTS(6, "The leaders of shards confirm a retirement that has interrupted a move.");
+    CONFIRMED_RETIREMENTS(6, "The leaders of shards confirm a retirement that has interrupted a move."),
+    PADDED_ARRAYS(6, "Large values count against `maxWriteBytes` with the heap that they leave unused.");
 
     /** The level of the last row. */
     static final int NEWEST_LEVEL = 6;

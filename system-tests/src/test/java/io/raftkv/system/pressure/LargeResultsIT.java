@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.Build;
+import io.raftkv.system.harness.NodeProcess;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -142,6 +144,36 @@ class LargeResultsIT {
             cluster.awaitShards();
             cluster.assertNeverOutOfMemory();
             assertThat(replies).hasPositiveValue();
+        }
+    }
+
+    /** A region of the collector holds three, two or one of these values, and the rest of it stays empty. */
+    @ParameterizedTest
+    @ValueSource(ints = {262_144, 350_000, 530_000})
+    void valuesThatFillNoRegionEndNoNode(int length, @TempDir Path folder) throws Exception {
+        try (NodeProcess node = new NodeProcess(folder.resolve("node"))) {
+            node.launchWith("-Xmx160m", Build.PRESENT);
+            node.awaitStart();
+            try (Connection client = new Connection(node.plainPort)) {
+                for (String step : List.of("t[i] = s .. i", "redis.call('rpush', 'k', s)")) {
+                    String script = "local s, t = string.rep('x', ARGV[1]), {} for i = 1, 1e6 do " + step + " end";
+                    assertThat(client.call("EVAL", script, 0, length).errorMessage())
+                            .startsWith("OOM");
+                }
+                int elements = 75 * ((1 << 20) / (length + 16));
+                for (int i = 0; i < elements; i++) {
+                    client.require("RPUSH", "k", Writers.value(length));
+                }
+                assertThat(client.call("LPOP", "k", elements).errorMessage()).startsWith("OOM");
+                assertThat(client.call("LLEN", "k").asLong()).isEqualTo(elements);
+                client.require("DEL", "k");
+                client.require("HSET", "k", "f", Writers.value(length));
+                String reads = "local t = {} for i = 1, ARGV[1] do t[i] = 'f' end redis.call('hset', 'k', 'x', 1)"
+                        + " redis.call('hgetex', 'k', 'fields', #t, unpack(t))";
+                assertThat(client.call("EVAL", reads, 0, 2 * elements + 10).errorMessage())
+                        .startsWith("OOM");
+            }
+            node.assertHealthy();
         }
     }
 

@@ -59,7 +59,7 @@ sealed class Execution permits EarlyExecution, PartExecution {
     final CommandLog log;
     final Engine engine;
     private final EntryInfo entry;
-    private final int level;
+    final int level;
     private final Allowance allowance;
 
     /** Null if no observer needs the changes. */
@@ -250,6 +250,7 @@ sealed class Execution permits EarlyExecution, PartExecution {
         Allowance allowed = allowed();
         memory = allowed.memory();
         log.feed.beginWrite();
+        log.writes.meter().countPadding(Feature.PADDED_ARRAYS.isIn(level));
         WriteAttempts.Write write = new WriteAttempts.Write(
                 name, undo, length > QUICK_WRITE_BYTES, undo == Undo.NEVER ? body : () -> held(body.get()));
         RespValue reply = mayBeLong

@@ -9,10 +9,13 @@ import io.raftkv.kvserver.apply.WriteAttempts.Undo;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.engine.Engine;
+import io.raftkv.kvserver.engine.LargeArrays;
+import io.raftkv.protocol.Feature;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.MemoryState;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -107,12 +110,20 @@ final class PartExecution extends Execution {
         Effect effect = new Effect(
                 log.place, isInScript, new Queued(0, command, call.args().clone()));
         long bytes = effect.heapBytes();
-        log.writes.meter().hold(bytes);
+        log.writes.meter().hold(bytes + padding(call.args()));
         effects.add(effect);
         effectBytes += bytes;
         RespValue reply = super.execute(call, maxSteps);
         peakBytes = log.writes.meter().peakBytes();
         return reply;
+    }
+
+    private long padding(byte[][] args) {
+        return Feature.PADDED_ARRAYS.isIn(level)
+                ? Arrays.stream(args)
+                        .mapToLong(arg -> LargeArrays.padding(arg.length))
+                        .sum()
+                : 0;
     }
 
     /** Repeats the writes of a trial. */

@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.command;
 
 import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.engine.LargeArrays;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.protocol.Feature;
 import io.raftkv.resp.PackingList;
@@ -273,5 +274,10 @@ public final class Args {
                     "ERR value is out of range, value must between " + min + " and " + max); // Redis's grammar.
         }
         return value;
+    }
+
+    /** Returns what an array counts beyond its length at the level of this command, see {@link LargeArrays#padding}. */
+    public long padding(long length) {
+        return has(Feature.PADDED_ARRAYS) ? LargeArrays.padding(length) : 0;
     }
 }

@@ -43,7 +43,7 @@ final class EditableRows extends StoredRows {
 
     @Override
     public boolean put(byte[] row, byte[] value) {
-        tx.steps.addChange((long) row.length + value.length);
+        tx.steps.addRow((long) row.length + value.length);
         open();
         boolean isNew = putRow(row, value);
         tx.wroteRows(key, TreeEditor.MAX_LEAF_BYTES + LogicalBytes.ofRow(row.length, value.length));
@@ -76,7 +76,7 @@ final class EditableRows extends StoredRows {
 
     @Override
     public void insert(long rank, byte[] value) {
-        tx.steps.addChange(value.length);
+        tx.steps.addRow(value.length);
         open();
         checkRank(rank, count);
         store(rank, false, value);
@@ -84,7 +84,7 @@ final class EditableRows extends StoredRows {
 
     @Override
     public void replaceAt(long rank, byte[] value) {
-        tx.steps.addChange(value.length);
+        tx.steps.addRow(value.length);
         open();
         checkRank(rank, count - 1);
         store(rank, true, value);
@@ -258,7 +258,7 @@ final class EditableRows extends StoredRows {
         }
 
         private void build(TreeBuilder tree, byte[] row, byte[] value) {
-            tx.steps.addChange((long) row.length + value.length);
+            tx.steps.addRow((long) row.length + value.length);
             int at = tree.add(row, value.length);
             System.arraycopy(value, 0, tree.array(), at, value.length);
             long more = LogicalBytes.ofRow(row.length, value.length);

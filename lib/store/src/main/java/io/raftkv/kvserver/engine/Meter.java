@@ -41,11 +41,15 @@ public final class Meter {
     /** The stored bytes in all copies of the write, without their objects. */
     private long content;
 
+    /** The padding of all rows that the write has stored, also of those that it has replaced since. */
+    private long storedPadding;
+
     private long held;
     private long ofScript;
     private long grown;
     private long peak;
 
+    private boolean countsPadding;
     private boolean expectsResult;
     private boolean hasChanged;
     /** {@link #onLarge} is called above these bytes. */
@@ -74,6 +78,7 @@ public final class Meter {
         grown = 0;
         peak = 0;
         content = 0;
+        storedPadding = 0;
         expectsResult = false;
         hasChanged = false;
         nextReport = largeBytes;
@@ -82,6 +87,11 @@ public final class Meter {
     /** Sets a further limit for the next writes: what one command may copy from the engine. */
     public void limitCopies(long bytes) {
         maxCopied = bytes;
+    }
+
+    /** Sets whether the next writes count {@link LargeArrays#padding} for their copies and new values, once these are large. */
+    public void countPadding(boolean counts) {
+        countsPadding = counts;
     }
 
     /** Returns the steps until now. */
@@ -173,7 +183,9 @@ public final class Meter {
 
     /** Counts an array that the present command may keep until it ends, see {@link View#allocate(long, long)}. */
     void copy(long bytes, long contentBytes) {
-        copied = Math.min(MAX, copied + Math.min(MAX, bytes) + COPY_BYTES);
+        long length = Math.min(MAX, bytes);
+        long padding = countsPadding && copied > largeBytes ? LargeArrays.padding(length) : 0;
+        copied = Math.min(MAX, copied + length + padding + COPY_BYTES);
         content = Math.min(MAX, content + contentBytes);
         check(0);
     }
@@ -187,6 +199,11 @@ public final class Meter {
         hasChanged = true;
     }
 
+    /** Notes a new row. Unlike a string, it is stored in one array. */
+    void storeRow(long bytes) {
+        storedPadding += countsPadding ? LargeArrays.padding(bytes) : 0;
+    }
+
     void grow(long bytes) {
         grown += bytes;
     }
@@ -197,7 +214,10 @@ public final class Meter {
 
     /** Returns the memory that the write has now. */
     long bytes() {
-        return copied + held + ofScript + (newPages == null ? 0 : newPages.bytes());
+        long pages = newPages == null ? 0 : newPages.bytes();
+        // Pages count with half as much again as their rows, and a padded row takes at most twice its size.
+        long padding = pages > largeBytes ? Math.min(storedPadding, pages / 3) : 0;
+        return copied + held + ofScript + pages + padding;
     }
 
     private void check(long more) {

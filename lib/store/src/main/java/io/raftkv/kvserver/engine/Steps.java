@@ -133,6 +133,14 @@ final class Steps {
         change(bytes);
     }
 
+    /** Like {@link #addChange}, for a row of a collection. */
+    void addRow(long bytes) {
+        addChange(bytes);
+        if (meter != null) {
+            meter.storeRow(bytes);
+        }
+    }
+
     long taken() {
         return taken;
     }

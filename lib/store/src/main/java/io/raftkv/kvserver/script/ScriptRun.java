@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.script;
 
+import io.raftkv.kvserver.engine.LargeArrays;
 import io.raftkv.kvserver.engine.LimitException;
 import io.raftkv.kvserver.engine.Meter;
 import io.raftkv.lua.LuaError;
@@ -127,6 +128,9 @@ public final class ScriptRun {
         }
         LuaRun run = new LuaRun(globals, meter.stepsLeft() * STEPS_PER_COMMAND_STEP, live -> hold(meter, live), this);
         run.seed(host.seed());
+        if (Feature.PADDED_ARRAYS.isIn(host.level())) {
+            run.countPadding(LargeArrays::padding);
+        }
         metered = run;
         return run;
     }

@@ -189,6 +189,40 @@ class WholeWritesTest {
         assertThat(eval(script.replace("20e6", "15e6"))).isInstanceOf(RespValue.Bulk.class);
     }
 
+    /** A region of 1 MiB holds two of the smaller values, or one of the larger ones. */
+    @ParameterizedTest
+    @CsvSource({"350000, 130", "530000, 80"})
+    void largeValuesCountWithTheRestOfTheirRegions(int length, int count) throws Exception {
+        String values = "local t = {} for i = 1, %d do t[i] = string.rep('x', %d) .. i end".formatted(count, length);
+        for (int i = 0; i < count; i++) {
+            run("rpush", "k", "x".repeat(length));
+        }
+        bytes = 60_000_000;
+        List<String> scripts = List.of(values, "redis.call('sort', 'k', 'by', 'nosort', 'get', 'none')");
+        for (String script : scripts) {
+            assertThat(eval(script).isError()).as(script).isFalse();
+        }
+
+        level = Feature.PADDED_ARRAYS.level();
+
+        for (String script : scripts) {
+            assertUndone(() -> eval(script), "OOM");
+        }
+    }
+
+    @Test
+    void newValuesCountWithTheRestOfTheirRegionsUntilTheyAreReplaced() throws Exception {
+        String push = "local s = string.rep('x', 530000) for i = 1, 70 do redis.call('rpush', 'k', s) end";
+        assertThat(eval(push).isError()).isFalse();
+        run("del", "k");
+
+        level = Feature.PADDED_ARRAYS.level();
+
+        assertUndone(() -> eval(push), "OOM");
+        String replace = push.replace("70", "200").replace("'rpush', 'k',", "'hset', 'k', 'field',");
+        assertThat(eval(replace).isError()).isFalse();
+    }
+
     /** Each reply has 9 MB. The first limit has room for two copies of it. */
     @ParameterizedTest
     @CsvSource(

@@ -143,7 +143,7 @@ public final class FieldCommands {
     private static RespValue hgetdel(Tx tx, Args args) throws CommandException {
         Hash before = Hash.of(tx, args.key(1));
         List<byte[]> fields = FieldArguments.onlyFields(args);
-        allocate(tx, before, fields);
+        allocate(tx, args, before, fields);
         return change(tx, args, fields, RespValue.nil(), (hash, field) -> {
             RespValue value = StringCommands.bulkOrNil(hash.get(field));
             hash.remove(field);
@@ -152,9 +152,15 @@ public final class FieldCommands {
     }
 
     /** Counts the memory of the reply before the first change. */
-    private static void allocate(Tx tx, Hash hash, List<byte[]> fields) {
-        long bytes = fields.stream().mapToLong(hash::length).sum();
-        tx.allocate(bytes, bytes);
+    private static void allocate(Tx tx, Args args, Hash hash, List<byte[]> fields) {
+        long bytes = 0;
+        long padding = 0;
+        for (byte[] field : fields) {
+            long length = hash.length(field);
+            bytes += length;
+            padding += args.padding(length);
+        }
+        tx.allocate(bytes + padding, bytes);
         tx.keepNoRows();
     }
 
@@ -163,7 +169,7 @@ public final class FieldCommands {
         FieldArguments parsed = FieldArguments.ofAccess(args, false, tx.timeMs());
         boolean hasDeadline = parsed.deadlineMs() != View.NO_DEADLINE;
         before.checkRoom(List.of(), 1, hasDeadline);
-        allocate(tx, before, parsed.words());
+        allocate(tx, args, before, parsed.words());
         return change(tx, args, parsed.words(), RespValue.nil(), (hash, field) -> {
             RespValue value = StringCommands.bulkOrNil(hash.get(field));
             if (hasDeadline || parsed.has("PERSIST")) {

@@ -96,11 +96,14 @@ final class StreamClaimCommands {
         ClaimOptions options = new ClaimOptions(args, tx.timeMs());
         byte[] name = StreamGroup.checkName(args.get(3));
         long bytes = 0;
+        long padding = 0;
         for (StreamId id : options.ids) {
-            bytes += options.returnsIds ? 0 : stream.length(id);
+            long length = options.returnsIds ? 0 : stream.length(id);
+            bytes += length;
+            padding += args.padding(length);
         }
         tx.step(options.ids.size() * (long) PendingEntries.STEPS_PER_CHANGE + bytes / 1024);
-        tx.allocate(bytes + (long) options.ids.size() * DeliveryLimit.ENTRY_BYTES, bytes);
+        tx.allocate(bytes + padding + (long) options.ids.size() * DeliveryLimit.ENTRY_BYTES, bytes);
 
         if (options.lastId.isAfter(group.lastId())) {
             group.moveTo(options.lastId, group.read());
